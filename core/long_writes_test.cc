@@ -113,6 +113,19 @@ TEST_P(LongWritesTest, ALeaseWithManyKeysTakesSlicesAndOneRevision) {
   ExpectSlicedAndAtomic(etcd::LeaseRevoke{kLease});
 }
 
+TEST_P(LongWritesTest, AnAnswerDefersNoKeysThatAFlushRemovesBeforeTheReply) {
+  PutAll();
+  Submit(0, 1,
+         AsCommand(etcd::DeleteRange{.keys = {"k", "l"}, .prev_kv = true}));
+  Submit(0, 2, Transaction{.operations = {{OperationKind::kFlush}}});
+  cluster_.Run(kSecond);
+  etcd::Answer answer;
+  ASSERT_NE(ReplyTo(0, 1), nullptr);
+  ASSERT_TRUE(etcd::Decode(ReplyTo(0, 1)->results.at(0).value, answer));
+  EXPECT_EQ(std::ssize(std::get<etcd::DeleteAnswer>(answer.is).previous),
+            kKeys);
+}
+
 TEST_P(LongWritesTest, ALargeCompareTakesSlices) {
   PutAll();
   const etcd::Txn txn{.compares = {{.keys = {"k", "l"}, .number = 1}},

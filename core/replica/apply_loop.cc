@@ -12,6 +12,23 @@
 #include "core/store/value_factory.h"
 
 namespace distdb {
+namespace {
+
+bool HasOperation(const BatchView& batch, OperationKind kind) {
+  return std::ranges::any_of(
+      batch.transactions, [kind](const TransactionView& each) {
+        return std::ranges::count(each.operations, kind, &OperationView::kind) >
+               0;
+      });
+}
+
+bool Flushes(const Delivery& delivery) {
+  const Payload payload = delivery.payload.Borrow();
+  const absl::StatusOr<BatchView> batch = DecodeOrderedBatch(payload.bytes());
+  return batch.ok() && HasOperation(*batch, OperationKind::kFlush);
+}
+
+}  // namespace
 
 void ApplyLoop::Replay(std::vector<Delivery> delivered) {
   delivered_ = std::move(delivered);
@@ -78,6 +95,7 @@ void ApplyLoop::Begin(Effects& effects) {
   delivered_.swap(effects.delivered);
   decided_.swap(effects.decided);
   applied_.clear();
+  has_flush_.reset();
 }
 
 void ApplyLoop::BeginSlice(Time now) {
@@ -178,16 +196,29 @@ absl::StatusOr<BatchView> ApplyLoop::Decode(absl::string_view payload) {
   return batch;
 }
 
+etcd::AnswerKeys ApplyLoop::KeysToAnswer(const Delivery& delivery,
+                                         const BatchView& batch) {
+  if (delivery.instance.origin != uses_.config.self || is_replaying_ ||
+      !uses_.writes.HasProposed())
+    return etcd::AnswerKeys::kNone;
+  // Replies leave after the last of these entries. Deferred keys would be gone by then.
+  if (!has_flush_.has_value() && HasOperation(batch, OperationKind::kEtcd)) {
+    has_flush_ = std::ranges::any_of(delivered_, [&](const Delivery& each) {
+      return &each == &delivery
+                 ? HasOperation(batch, OperationKind::kFlush)
+                 : each.position > delivery.position && Flushes(each);
+    });
+  }
+  return has_flush_ == true ? etcd::AnswerKeys::kAll : etcd::AnswerKeys::kFew;
+}
+
 Sliced<Applied> ApplyLoop::Apply(const Delivery& delivery,
                                  absl::string_view payload) {
   const Config& config = uses_.config;
   const absl::StatusOr<BatchView> batch = Decode(payload);
   if (!batch.ok()) co_return Applied();
   uses_.marks.BeforeEntry(delivery.position, uses_.store.entries().checksum());
-  const bool is_awaited = delivery.instance.origin == config.self &&
-                          !is_replaying_ && uses_.writes.HasProposed();
-  const auto keys =
-      is_awaited ? etcd::AnswerKeys::kFew : etcd::AnswerKeys::kNone;
+  const etcd::AnswerKeys keys = KeysToAnswer(delivery, *batch);
   const uint32_t format =
       EntryFormatAt(config, uses_.replicator, delivery.position);
   const ValueFactory factory(config.digester, config.value_log, delivery.record,

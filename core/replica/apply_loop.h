@@ -90,6 +90,8 @@ class ApplyLoop {
   absl::StatusOr<BatchView> Decode(absl::string_view payload);
   Sliced<> Install(std::vector<Payload>& runs);
   Sliced<Applied> Apply(const Delivery& delivery, absl::string_view payload);
+  etcd::AnswerKeys KeysToAnswer(const Delivery& delivery,
+                                const BatchView& batch);
   // In modes without one order of all writes.
   Applied ApplyUnordered(const Delivery& delivery);
 
@@ -102,6 +104,7 @@ class ApplyLoop {
   std::vector<Delivery> delivered_;
   std::vector<Delivery> decided_;
   std::vector<Applied> applied_;
+  std::optional<bool> has_flush_;  // Among delivered_, once that has mattered.
   // Of the wait for a repair.
   Time retry_at_;
   Time gives_up_at_ = kNever;

@@ -106,7 +106,8 @@ void Scans::StartHash(StreamId stream, int64_t revision) {
 
 Scans::Scan& Scans::Start(StreamId stream, Phase phase, Revision revision) {
   const KeyHistory& history = *host_.store().history();
-  Scan scan{.phase = phase,
+  Scan scan{.stream = stream,
+            .phase = phase,
             .oldest = revision,
             .pin = history.Pin(revision),
             .revision = revision,
@@ -115,7 +116,7 @@ Scans::Scan& Scans::Start(StreamId stream, Phase phase, Revision revision) {
   return scans_.emplace(stream, std::move(scan)).first->second;
 }
 
-void Scans::AddRange(Scan& scan, etcd::DeferredRange range) const {
+void Scans::AddRange(Scan& scan, etcd::DeferredRange range) {
   if (range.revision <= 0) range.revision = static_cast<int64_t>(scan.revision);
   std::optional<SortedKeys> sorted;
   if (!etcd::IsInKeyOrder(range)) sorted.emplace(range, SortedBytesMax());
@@ -129,10 +130,22 @@ void Scans::AddRange(Scan& scan, etcd::DeferredRange range) const {
   Pin(scan, scan.oldest);
 }
 
-void Scans::Pin(Scan& scan, Revision oldest) const {
-  scan.pin = host_.store().history()->Pin(
-      oldest,
-      scan.pinned_bytes_max == SIZE_MAX ? KeyHistory::kBytesWanted : SIZE_MAX);
+void Scans::Pin(Scan& scan, Revision oldest) {
+  const KeyHistory& history = *host_.store().history();
+  scan.pin = scan.pinned_bytes_max == SIZE_MAX
+                 ? history.Pin(oldest)
+                 : history.Pin(oldest, SIZE_MAX, [this, stream = scan.stream] {
+                     CompleteAtOnce(stream);
+                   });
+}
+
+void Scans::CompleteAtOnce(StreamId stream) {
+  Scan& scan = scans_.at(stream);
+  scan.prefetches = false;
+  while (!queued_.contains(stream) && (!IsLarge(scan) || host_.HasRoom())) {
+    size_t budget = slice_bytes_;
+    if (Serve(stream, scan, budget)) return End(stream);
+  }
 }
 
 bool Scans::Waits(StreamId stream) const {
@@ -304,8 +317,10 @@ void Scans::FailOvertaken() {
         scan.fails_at, now + Lowered(Knob::kScanPinNanoseconds, kPinTime));
     const bool is_pinned =
         history != nullptr && scan.oldest >= history->intact();
-    scan.hurries = is_pinned && history->CompactedBytesFrom(scan.oldest) >
-                                    scan.pinned_bytes_max;
+    scan.hurries =
+        is_pinned && scan.pinned_bytes_max != SIZE_MAX &&
+        (host_.IsShortOfSpace() ||
+         history->CompactedBytesFrom(scan.oldest) > scan.pinned_bytes_max);
     const bool lacks_space =
         host_.IsShortOfSpace() || (scan.hurries && !host_.HasRoom());
     if (now < scan.fails_at || (is_pinned && !lacks_space)) continue;
@@ -344,7 +359,8 @@ std::optional<std::vector<etcd::KeyValueView>> Scans::NextSlice(
   }
   const bool is_first_pass =
       scan.phase == Phase::kMeasuring || scan.phase == Phase::kSorting;
-  if (!host_.Prefetch(stream,
+  if (!scan.prefetches ||
+      !host_.Prefetch(stream,
                       StoredValuesOf(is_first_pass ? FirstPassOf(current.range)
                                                    : etcd::Range(current.range),
                                      kvs)))

@@ -13,8 +13,8 @@
 // FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC message
 // by then sees that message cut off.
 //
-// The response to a transaction or a write does not lose its pin to further compactions. It stops
-// waiting for its client instead, and fails only if the host has no room for the rest of it.
+// The response to a transaction or a write stops waiting for its client in all these cases. It
+// fails only if the host has no room for the rest of it.
 
 #ifndef DISTDB_CORE_SERVICE_SCANS_H_
 #define DISTDB_CORE_SERVICE_SCANS_H_
@@ -102,6 +102,7 @@ class Scans {
   struct Scan {
     RangeScan& current() { return ranges[next.range]; }
 
+    StreamId stream;
     Phase phase;
     std::vector<RangeScan> ranges;
     // These two are set while it compares.
@@ -113,6 +114,7 @@ class Scans {
     // If the pin itself has no limit: beyond so many compacted bytes, the scan hurries.
     size_t pinned_bytes_max = SIZE_MAX;
     bool hurries = false;  // It does not wait for its client.
+    bool prefetches = true;
     // Of the store when it started.
     Revision revision = 0;
     Revision compacted = 0;
@@ -126,8 +128,10 @@ class Scans {
   };
 
   Scan& Start(StreamId stream, Phase phase, Revision revision);
-  void AddRange(Scan& scan, etcd::DeferredRange range) const;
-  void Pin(Scan& scan, Revision oldest) const;
+  void AddRange(Scan& scan, etcd::DeferredRange range);
+  void Pin(Scan& scan, Revision oldest);
+  // Its revision is about to be discarded, so it waits neither for its client nor for a prefetch.
+  void CompleteAtOnce(StreamId stream);
   bool Waits(StreamId stream) const;
   // These take one slice. The last two return whether the scan is complete.
   absl::Status Compare(Scan& scan, size_t& budget);

@@ -369,6 +369,32 @@ TEST_F(ScansTest, FlushAllFailsAListAndNeverShortensIt) {
   EXPECT_TRUE(absl::IsUnavailable(errors_[kStream]));
 }
 
+TEST_F(ScansTest, APausedTxnOrDeleteOutlivesItsRevisionIfItFitsInMemory) {
+  const std::function<void()> losses[] = {
+      [this] { store_.Clear(NextVersion()); }, [this] { store_.TakeKeys(); },
+      [this] { store_.history()->GoOnFrom(service_.revision() + 10); },
+      [this] { CompactAll(); }};
+  for (const auto& lose_revision : losses) {
+    for (const bool fits : {true, false}) {
+      has_room_ = true;
+      PutAll('a');
+      const std::set<StreamId> paused =
+          slow_ = {last_stream_ + 1, last_stream_ + 2};
+      Ask(Transact{{.success = {{etcd::Range{{"k", "l"}}}}}});
+      Ask(etcd::DeleteRange{.keys = {"k", "l"}, .prev_kv = true});
+      Do(etcd::Put{"other"});
+      has_room_ = fits;
+      is_short_of_space_ = true;
+      lose_revision();
+      for (int i = 0; i < 3; ++i) Pass(Scans::kPinTime);
+      for (const StreamId stream : paused) {
+        EXPECT_EQ(errors_[stream].ok(), fits);
+        EXPECT_EQ(IsComplete(stream), fits);
+      }
+    }
+  }
+}
+
 TEST_F(ScansTest, AStalledListHoldsUpNoOther) {
   BeginList();
   last_stream_ = kStream;

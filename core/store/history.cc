@@ -88,12 +88,24 @@ int64_t KeyHistory::GrowthSince(Revision revision, absl::string_view start,
                        });
 }
 
-std::shared_ptr<const void> KeyHistory::Pin(Revision revision,
-                                            size_t bytes_max) const {
+std::shared_ptr<const void> KeyHistory::Pin(
+    Revision revision, size_t bytes_max,
+    std::function<void()> last_chance) const {
   if (pins_ == nullptr)
-    pins_ = std::make_shared<std::multimap<Revision, size_t>>();
-  return {nullptr, [pins = pins_, pin = pins_->emplace(revision, bytes_max)](
-                       const void*) { pins->erase(pin); }};
+    pins_ = std::make_shared<std::multimap<Revision, Reader>>();
+  const auto pin =
+      pins_->emplace(revision, Reader{bytes_max, std::move(last_chance)});
+  return {nullptr, [pins = pins_, pin](const void*) { pins->erase(pin); }};
+}
+
+void KeyHistory::WarnReaders() const {
+  if (pins_ == nullptr) return;
+  std::vector<std::function<void()>> calls;
+  for (auto& [revision, reader] : *pins_) {
+    if (reader.last_chance != nullptr)
+      calls.push_back(std::exchange(reader.last_chance, nullptr));
+  }
+  for (const auto& call : calls) call();
 }
 
 // A batch may have many short writes, and each may copy a large value. A compaction among them ends
@@ -187,6 +199,7 @@ void KeyHistory::Delete(absl::string_view key, Version before) {
 }
 
 void KeyHistory::Clear() {
+  WarnReaders();
   // Whoever has heard of all up to now lacks the next one, which nobody can tell.
   now_ += is_open_ ? 1 : 2;
   CompactAll();
@@ -196,6 +209,7 @@ void KeyHistory::Clear() {
 
 void KeyHistory::GoOnFrom(Revision revision) {
   if (revision <= now_) return;
+  WarnReaders();
   now_ = revision;
   CompactAll();
   intact_ = now_;
@@ -303,7 +317,8 @@ Revision KeyHistory::FirstNeeded() const {
   if (pins_ == nullptr) return compacted_;
   for (auto pin = pins_->lower_bound(intact_);
        pin != pins_->end() && pin->first < compacted_; ++pin) {
-    if (CompactedBytesFrom(pin->first) <= pin->second) return pin->first;
+    if (CompactedBytesFrom(pin->first) <= pin->second.bytes_max)
+      return pin->first;
   }
   return compacted_;
 }

@@ -25,6 +25,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -191,9 +192,13 @@ class KeyHistory {
   }
 
   // While the result lives, a compaction does not free what a read at `revision` needs. This is
-  // local, and holds at most `bytes_max`. Clear and GoOnFrom ignore it: see intact().
-  std::shared_ptr<const void> Pin(Revision revision,
-                                  size_t bytes_max = kBytesWanted) const;
+  // local, and holds at most `bytes_max`. Clear and GoOnFrom ignore it: see intact(). But they first
+  // call `last_chance`, which may still read the store, and may drop pins.
+  std::shared_ptr<const void> Pin(
+      Revision revision, size_t bytes_max = kBytesWanted,
+      std::function<void()> last_chance = nullptr) const;
+  // Calls those, before the history is discarded.
+  void WarnReaders() const;
   // What such a pin holds. Requires intact() <= revision <= compacted().
   size_t CompactedBytesFrom(Revision revision) const {
     return compacted_offset_ - OffsetOf(revision);
@@ -245,6 +250,10 @@ class KeyHistory {
   }
 
  private:
+  struct Reader {
+    size_t bytes_max = 0;
+    std::function<void()> last_chance;
+  };
   // The last change of a key.
   struct Last {
     struct HashOf {
@@ -294,7 +303,7 @@ class KeyHistory {
   Revision forced_ = 0;
   int64_t entry_time_ = 0;
   int64_t timed_since_ = INT64_MAX;
-  mutable std::shared_ptr<std::multimap<Revision, size_t>> pins_;
+  mutable std::shared_ptr<std::multimap<Revision, Reader>> pins_;
   std::deque<Mark> marks_;  // One a minute, where something has changed.
 };
 

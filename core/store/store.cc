@@ -416,6 +416,7 @@ Store Store::TakeKeys() {
   past_ = Past();
   if (annals_.has_value()) {
     KeyHistory& history = annals_->history;
+    history.WarnReaders();
     KeyHistory& old = taken.GetAnnals().history;
     old = std::exchange(history, KeyHistory(history.now()));
     history.SetRetention(old.retention());
