@@ -469,7 +469,9 @@ void Http2Server::Connection::TakeInput(int32_t stream, Call& call) {
   if (call.kind == Call::Kind::kPost) CheckBody(stream, call);
   while (call.is_known && TakeMessage(stream, call)) {
   }
-  if (!call.in.empty() && call.upload != Call::Upload::kAdmitted &&
+  // As in HTTP/1.1, each connection may have one body that waits.
+  const bool may_wait = call.kind == Call::Kind::kPost && calls_.size() == 1;
+  if (!call.in.empty() && call.upload != Call::Upload::kAdmitted && !may_wait &&
       !server_.MakeRoomForInput(PartialOf(call)) && !call.is_finished) {
     Refuse(stream,
            absl::UnavailableError("too many concurrent large messages; "

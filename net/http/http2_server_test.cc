@@ -690,6 +690,22 @@ TEST_P(Http2ServerTest, LargePostsQueueBeyondTheLimitOfGrpcAndLeaveItFree) {
   EXPECT_EQ(client->At(call).code, 0);
 }
 
+TEST_P(Http2ServerTest, EachConnectionMayQueueOnePostWhateverOthersHold) {
+  grpc_->SetPartialBytesMax(0, 0);
+  const auto greedy = Connect();
+  int32_t last = 0;
+  for (int i = 0; i < 500; ++i) {
+    last = greedy->Request("POST", "/echo", std::string(140'000, 'x'),
+                           {{"content-length", "140000"}});
+    greedy->KeepBack(last, 100'000);
+  }
+  ASSERT_EQ(StatusOf(*greedy, last), "503");
+  const auto modest = Connect();
+  EXPECT_EQ(StatusOf(*modest, modest->Request("POST", "/echo",
+                                              std::string(60'000, 'x'))),
+            "201");
+}
+
 TEST_P(Http2ServerTest,
        AnUploadThatWaitsForItsTurnOnABusyConnectionHasNotStalled) {
   const auto busy = Connect();
