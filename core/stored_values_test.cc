@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/replica/log_tail.h"
 #include "core/snapshot/value_messages.h"
 #include "core/testing/cluster.h"
 
@@ -115,6 +116,31 @@ TEST_P(StoredValuesTest, FailedTransfersKeepNoValuesThatWereOverwritten) {
     EXPECT_LT(away.TransferBytes(), size_t{kKeys} * 1'000);
     for (int key = 0; key < kKeys; ++key) Write(key, round);
   }
+}
+
+TEST_P(StoredValuesTest, AnUnreadableValueFailsTheCopyOfAnUnconfirmedTail) {
+  struct Unreadable final : Value::Source {
+    bool Read(Value::Shared&, std::string&) override { return false; }
+    void Release(Value::Shared&) override {}
+    void Exit() override { std::abort(); }
+  } disk;
+  ASSERT_TRUE(cluster_
+                  .Call(0, Write{{{MutationKind::kPut, "long",
+                                   std::string(1'000, 'v')}}})
+                  .status.ok());
+  const int leader = static_cast<int>(
+      cluster_.replica(0).replicator().Leads()->leader->value());
+  cluster_.Silence(leader);
+  cluster_.Call(
+      leader,
+      Transaction{.operations = {{OperationKind::kAppend, "long", "er"}}},
+      kMillisecond);
+  const Replica& replica = cluster_.replica(leader);
+  const Value value = replica.store().Find("long")->value.stored();
+  value.shared()->source = &disk;
+  EXPECT_TRUE(absl::IsUnavailable(StoreWithUnapplied(replica).status()));
+  value.shared()->source = nullptr;
+  EXPECT_EQ(StoreWithUnapplied(replica)->Find("long")->value.size(), 1'002u);
 }
 
 TEST_P(StoredValuesTest, AWrongValueIsNotTaken) {

@@ -49,20 +49,30 @@ void VisitUnapplied(const Replica& replica, auto visit) {
   });
 }
 
-// `select` may remove parts of each batch.
-void ApplyUnapplied(const Replica& replica, Store& store, auto select) {
+// `select` may remove parts of each batch. False if a stored value could not be read.
+bool ApplyUnapplied(const Replica& replica, Store& store, auto select) {
+  Slicer slicer;
+  const auto is_stuck = [&] { return slicer.awaited().has_value(); };
   VisitUnapplied(replica, [&](const auto& engine, uint64_t index) {
+    if (is_stuck()) return;
     const Delivery write = engine.DeliveryOf(index);
     const Payload payload = write.payload.Borrow();
     absl::StatusOr<BatchView> batch = DecodeOrderedBatch(payload.bytes());
     if (!batch.ok()) return;
     select(*batch);
+    slicer.BeginSlice(/*awaits_repairs=*/true);
     // The switch of the format may lie in the tail, too.
-    ApplyInOrder(write.instance, write.position, *batch,
-                 replica.config().value_bytes_max, store,
-                 etcd::AnswerKeys::kNone, kLatestEntryFormat,
-                 write.configuration.get());
+    Sliced<Applied> work =
+        ApplyInOrder(write.instance, write.position, *batch,
+                     replica.config().value_bytes_max, store,
+                     etcd::AnswerKeys::kNone, kLatestEntryFormat,
+                     write.configuration.get(), /*values=*/nullptr, slicer);
+    while (!work.done() && !is_stuck()) {
+      slicer.BeginSlice(/*awaits_repairs=*/true);
+      work.Resume();
+    }
   });
+  return !is_stuck();
 }
 
 bool MayChangeUsers(const OperationView& operation) {
@@ -92,11 +102,14 @@ size_t UnappliedCounter::Count(const Replica& replica) {
   return count_;
 }
 
-Store StoreWithUnapplied(const Replica& replica) {
+absl::StatusOr<Store> StoreWithUnapplied(const Replica& replica) {
   Store store = replica.store();
   store.set_arrivals(nullptr);
-  ApplyUnapplied(replica, store, [](BatchView&) {});
-  return store;
+  if (ApplyUnapplied(replica, store, [](BatchView&) {})) return store;
+  return absl::UnavailableError(
+      "a write at the end of this node's log needs a value that cannot be "
+      "read, because no file descriptor is free or the disk is damaged; retry, "
+      "or use another node");
 }
 
 AuthTable UsersWithUnapplied(const Replica& replica) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <variant>
 
+#include "absl/status/statusor.h"
 #include "core/digest.h"
 #include "core/replica.h"
 #include "core/store/auth_table.h"
@@ -41,8 +42,8 @@ class UnappliedCounter {
   uint64_t changes_ = 0;
 };
 
-// A copy of the store, with those writes applied.
-Store StoreWithUnapplied(const Replica& replica);
+// A copy of the store, with those writes applied. Fails if one needs a value that cannot be read.
+absl::StatusOr<Store> StoreWithUnapplied(const Replica& replica);
 
 // The users of that copy, without copying the data. They can differ from it only if the tail
 // begins a restore that the data prevents.

@@ -16,11 +16,17 @@
 
 namespace distdb {
 
-bool Backups::HasCheckedClientFor(const Store& copy) const {
+absl::StatusOr<Store> Backups::CopyWithTail() const {
+  absl::StatusOr<Store> copy = StoreWithUnapplied(local_.replica());
+  if (!copy.ok()) return copy;
+  if (copy->is_restoring()) return RestoreInProgress();
   const AuthTable& checked = tail_.users() != nullptr
                                  ? *tail_.users()
                                  : local_.replica().store().auth();
-  return copy.auth() == checked;
+  if (copy->auth() == checked) return copy;
+  return absl::UnavailableError(
+      "this node's log changes the users, which the node cannot confirm "
+      "without a quorum; retry, or use another node");
 }
 
 absl::Status Backups::MakeRoom() {
@@ -57,18 +63,12 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
     session = ++backup_number_;
     RunningBackup& added = backups_[session];
     if (const size_t entries = tail_.CountEntries(); entries > 0) {
-      added.copy =
-          std::make_unique<Store>(StoreWithUnapplied(local_.replica()));
-      if (added.copy->is_restoring()) {
+      absl::StatusOr<Store> copy = CopyWithTail();
+      if (!copy.ok()) {
         backups_.erase(session);
-        return RestoreInProgress();
+        return copy.status();
       }
-      if (!HasCheckedClientFor(*added.copy)) {
-        backups_.erase(session);
-        return absl::UnavailableError(
-            "this node's log changes the users, which the node cannot confirm "
-            "without a quorum; retry, or use another node");
-      }
+      added.copy = std::make_unique<Store>(*std::move(copy));
       narrator_.Error(
           "backup",
           absl::StrCat("there is no quorum, so this backup includes ", entries,

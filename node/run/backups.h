@@ -61,8 +61,8 @@ class Backups {
   void NoteStateTransfer();
 
  private:
-  // Whether the client was checked against the users of `copy`.
-  bool HasCheckedClientFor(const Store& copy) const;
+  // Fails unless the client was checked against the users of that copy.
+  absl::StatusOr<Store> CopyWithTail() const;
   // For one more backup. If all slots are taken, it ends one whose client has stalled.
   absl::Status MakeRoom();
   // As entries of a page.
