@@ -121,7 +121,7 @@ TEST_P(LongWritesTest, AnAnswerDefersNoKeysThatAFlushRemovesBeforeTheReply) {
   cluster_.Run(kSecond);
   etcd::Answer answer;
   ASSERT_NE(ReplyTo(0, 1), nullptr);
-  ASSERT_TRUE(etcd::Decode(ReplyTo(0, 1)->results.at(0).value, answer));
+  ASSERT_TRUE(etcd::Decode(ReplyTo(0, 1)->results.at(0).bytes, answer));
   EXPECT_EQ(std::ssize(std::get<etcd::DeleteAnswer>(answer.is).previous),
             kKeys);
 }

@@ -192,8 +192,8 @@ class KeyHistory {
   }
 
   // While the result lives, a compaction does not free what a read at `revision` needs. This is
-  // local, and holds at most `bytes_max`. Clear and GoOnFrom ignore it: see intact(). But they first
-  // call `last_chance`, which may still read the store, and may drop pins.
+  // local, and holds at most `bytes_max`. Clear and GoOnFrom ignore it: see intact(). But they
+  // first call `last_chance`, which may still read the store, and may drop pins.
   std::shared_ptr<const void> Pin(
       Revision revision, size_t bytes_max = kBytesWanted,
       std::function<void()> last_chance = nullptr) const;
