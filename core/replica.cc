@@ -14,6 +14,7 @@
 #include "core/snapshot/snapshot.h"
 #include "core/store/entries_codec.h"
 #include "core/transfer/recovery.h"
+#include "core/transfer/rollbacks.h"
 #include "core/value_fields.h"
 
 namespace distdb {
@@ -338,7 +339,7 @@ bool Replica::HandleMessage(const Receive& receive, Effects& effects) {
       }
       return false;
     case MessageKind::kWatermark:
-      recovery_->HandleWatermark(message.instance);
+      recovery_->HandleWatermark(from, message.instance);
       break;
     case MessageKind::kPayload: {
       const InstanceId& id = message.instance;

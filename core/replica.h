@@ -170,6 +170,9 @@ class Replica {
   const transfer::TombstoneHorizon& horizon() const;
   // How it finds what it holds wrongly.
   const transfer::Scrub& scrub() const;
+  const transfer::Rollbacks& rollbacks() const {
+    return recovery_->rollbacks();
+  }
   // What to tell the others of its state, for PeerClock::states.
   std::vector<StateMark> Marks() const {
     if (IsApplying()) return {};

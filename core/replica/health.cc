@@ -73,10 +73,11 @@ Health HealthOf(const Replica& replica, NodeSet up, Time now) {
                 .up = up};
   for (const NodeId node : replica.Members()) {
     if (HasLied(replica, node)) health.lying.Insert(node);
-    const bool lacks =
-        node == config.self
-            ? !HasItsData(replica) || replica.transfer().progress().has_value()
-            : LacksData(replica, node, now);
+    const bool lacks = node == config.self
+                           ? !HasItsData(replica) ||
+                                 !replica.transfer().IsWhole() ||
+                                 replica.transfer().progress().has_value()
+                           : LacksData(replica, node, now);
     if (up.Contains(node) && lacks) health.lacking.Insert(node);
   }
   return health;
@@ -119,7 +120,10 @@ bool HistoryIsSupported(const Replica& replica) {
 }
 
 bool HasItsData(const Replica& replica) {
-  return replica.transfer().IsWhole() && !replica.recall().MayLackAll() &&
+  // Its own undelivered writes do not count: a lone survivor can never deliver them.
+  return replica.transfer().DoubtsOfTold().empty() &&
+         !replica.transfer().HasYetToBegin() &&
+         !replica.recall().MayLackAll() &&
          replica.replicator().Counts(replica.config().self) &&
          !HasNothingOfWhatIsTold(replica);
 }

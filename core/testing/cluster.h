@@ -131,6 +131,8 @@ class Cluster {
   void Crash(int node, size_t kept = 0);
   // Of a node that is down.
   void LoseDisk(int node);
+  // Lets nodes contradict their earlier votes, as they do when more than f disks are lost.
+  void ForgetVotes() { votes_.clear(); }
   // Instead of what it has: an old copy of it.
   void ReplaceDisk(int node, std::vector<Record> disk) {
     nodes_[node].disk = std::move(disk);

@@ -48,7 +48,8 @@ struct Ballot {
 };
 
 Ballot Poll(const std::string& key, const EntryPtr& held, const Floor& floor,
-            const std::vector<const PeerClaim*>& claims) {
+            const std::vector<const PeerClaim*>& claims,
+            MayBeCollected may_be_collected) {
   Ballot ballot;
   for (const PeerClaim* claim : claims) {
     if (claim->last.has_value() && key > *claim->last) continue;
@@ -63,7 +64,7 @@ Ballot Poll(const std::string& key, const EntryPtr& held, const Floor& floor,
     const EntryPtr entry = claim->entries.entries().Find(key);
     const bool is_there = held != nullptr && !held->deleted;
     if (entry == nullptr && is_there && !claim->is_same &&
-        IsWithin(held->version, floor)) {
+        IsWithin(held->version, floor) && may_be_collected(key)) {
       // It has delivered that, and holds it no more.
       ++ballot.gone;
       ballot.holdings[claim->peer] = Version();
@@ -159,14 +160,14 @@ std::vector<PeerClaim> ReadClaims(const std::map<NodeId, RangeReply>& answers) {
 
 RangeVerdict Judge(const Store& own, const Floor& floor, const Range& range,
                    const std::vector<const PeerClaim*>& claims, int proof,
-                   Patience patience) {
+                   Patience patience, MayBeCollected may_be_collected) {
   DISTDB_CHECK(static_cast<int>(claims.size()) >= proof, "the caller counts");
   RangeVerdict verdict{.is_settled = true, .last = CommonEnd(claims, proof)};
   const std::string* before = nullptr;
   const std::set<std::string> keys = KeysOf(own, claims, range, verdict.last);
   for (const std::string& key : keys) {
     const Held held(own, range, key);
-    Ballot ballot = Poll(key, held.get(), floor, claims);
+    Ballot ballot = Poll(key, held.get(), floor, claims, may_be_collected);
     const auto proven = std::find_if(
         ballot.others.begin(), ballot.others.end(),
         [proof](const auto& known) { return known.second >= proof; });

@@ -27,6 +27,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "core/store/store.h"
 #include "core/transfer/doubts.h"
 #include "core/transfer/range.h"
@@ -60,10 +61,14 @@ struct RangeVerdict {
 // How much the node insists on: each step less.
 enum class Patience : uint8_t { kAsksOn, kAllAsked, kAllHeld };
 
+// Whether a peer that lacks this key may have deleted it and collected the tombstone.
+using MayBeCollected = absl::FunctionRef<bool(const std::string&)>;
+inline bool AnyKey(const std::string&) { return true; }
+
 // `proof`: so many peers are enough. Requires as many claims.
 RangeVerdict Judge(const Store& own, const Floor& floor, const Range& range,
                    const std::vector<const PeerClaim*>& claims, int proof,
-                   Patience patience);
+                   Patience patience, MayBeCollected may_be_collected = AnyKey);
 
 // What the store is to hold of a key; without an entry: nothing.
 struct Correction {

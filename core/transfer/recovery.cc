@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "core/check.h"
 #include "core/store/entries_codec.h"
+#include "core/transfer/rollbacks.h"
 #include "core/transfer/topic.h"
 
 namespace distdb::transfer {
@@ -23,7 +24,11 @@ Recovery::Recovery(const Config& config, const Bounds& bounds, Streams& streams,
       server_(config),
       scrub_(config, bounds.scrub_proof),
       recall_(config, bounds.proof, bounds.absent_max, bounds.spare_max),
-      horizon_(config) {}
+      horizon_(config),
+      rollbacks_(std::make_unique<Rollbacks>(config, streams,
+                                             bounds.scrub_proof - 1)) {}
+
+Recovery::~Recovery() = default;
 
 void Recovery::Start(bool has_records) {
   DoubtWhatMayBeDecided();
@@ -33,6 +38,7 @@ void Recovery::Start(bool has_records) {
   }
   if (streams_.IsDoubtful()) transfer_.DoubtAll();
   horizon_.Recover(streams_);
+  rollbacks_->Start();
 }
 
 void Recovery::DoubtWhatMayBeDecided() {
@@ -74,6 +80,7 @@ void Recovery::HandlePeerUp(NodeId peer, Effects& effects) {
   transfer_.HandlePeerUp(peer, effects);
   horizon_.HandlePeerUp(peer);
   recall_.HandlePeer(peer);
+  rollbacks_->HandlePeerUp(peer);
 }
 
 void Recovery::HandleHello(NodeId from, const Hello& hello, Effects& effects) {
@@ -88,7 +95,9 @@ void Recovery::HandleHello(NodeId from, const Hello& hello, Effects& effects) {
   if (transfer_.knows().Contains(from)) recall_.HandleKnowing(from);
 }
 
-void Recovery::HandleWatermark(const InstanceId& id) {
+void Recovery::HandleWatermark(NodeId from, const InstanceId& id) {
+  rollbacks_->HandleWatermark(from, id);
+  if (rollbacks_->ExceedFaultBudget()) scrub_.DistrustPeers();
   if (id.origin.value() < static_cast<uint32_t>(config_.nodes) &&
       id.seq > streams_.Watermark(id.origin) && streams_.MaySkip()) {
     transfer_.NoteLag(now_, streams_);
@@ -126,6 +135,7 @@ Recovery::Change Recovery::HandleCompared(NodeId from, const Message& message,
     case Topic::kEntries:
       break;
   }
+  transfer_.set_distrusts_peers(scrub_.distrusts_peers());
   const bool was_doubtful = !transfer_.doubts().empty();
   const Payload run =
       transfer_.HandleAnswer(from, message, store_, streams_, effects);

@@ -5,6 +5,7 @@
 //   Scrub              corrects entries that the store holds wrongly
 //   VoteRecovery       finds out what the node said before it lost its disk
 //   TombstoneHorizon   says which deleted keys can be forgotten without harm to this
+//   Rollbacks          notices peers that have lost their data
 //   Server             answers peers that ask
 //
 // It is told of each event, changes the store where peers prove that it is to, and makes
@@ -12,6 +13,8 @@
 
 #ifndef DISTDB_CORE_TRANSFER_RECOVERY_H_
 #define DISTDB_CORE_TRANSFER_RECOVERY_H_
+
+#include <memory>
 
 #include "core/config.h"
 #include "core/effects.h"
@@ -32,6 +35,8 @@
 
 namespace distdb::transfer {
 
+class Rollbacks;
+
 class Recovery {
  public:
   // How many peers the mode needs for what (ModeRow).
@@ -50,6 +55,7 @@ class Recovery {
   // All outlive it.
   Recovery(const Config& config, const Bounds& bounds, Streams& streams,
            Store& store, HybridClock& clock);
+  ~Recovery();
 
   // Before the first event, with what the records say in the store.
   void Start(bool has_records);
@@ -63,7 +69,7 @@ class Recovery {
   // After the streams have heard it: which process speaks is a part of the answer.
   void HandleHello(NodeId from, const Hello& hello, Effects& effects);
   // A peer has told of this.
-  void HandleWatermark(const InstanceId& id);
+  void HandleWatermark(NodeId from, const InstanceId& id);
   void HandleCompare(NodeId from, const Message& message, Effects& effects);
   Change HandleCompared(NodeId from, const Message& message, Effects& effects);
   void HandleDelivered() { transfer_.NoteDelivered(streams_); }
@@ -101,13 +107,14 @@ class Recovery {
   const Transfer& transfer() const { return transfer_; }
   const Server& server() const { return server_; }
   const Scrub& scrub() const { return scrub_; }
+  const Rollbacks& rollbacks() const { return *rollbacks_; }
   const VoteRecovery& recall() const { return recall_; }
   const TombstoneHorizon& horizon() const { return horizon_; }
 
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(now_, transfer_, server_, scrub_, recall_, horizon_);
+    archive(now_, transfer_, server_, scrub_, recall_, horizon_, *rollbacks_);
   }
 
  private:
@@ -127,6 +134,7 @@ class Recovery {
   Scrub scrub_;
   VoteRecovery recall_;
   TombstoneHorizon horizon_;
+  const std::unique_ptr<Rollbacks> rollbacks_;
 };
 
 }  // namespace distdb::transfer

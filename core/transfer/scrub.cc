@@ -15,6 +15,7 @@ namespace {
 
 // Questions of one pass follow each other after this part of the interval.
 constexpr int64_t kPauses = 500;
+constexpr size_t kRestoredMax = 64;
 
 }  // namespace
 
@@ -26,6 +27,7 @@ void Scrub::Act(const Store& store, const Streams& streams, bool rests,
     wait_ = std::min(2 * wait_, config_.resend_interval_max);
     const bool may_differ = !inquiry_.answers.empty() && !AreAllTheSame();
     if (may_differ && CanAskMore()) return Ask(config_.nodes, effects);
+    is_pass_complete_ = false;
     return GoOn();
   }
   deadline_ = now_ + interval;
@@ -45,7 +47,7 @@ void Scrub::AskNext(const Store& store, const Streams& streams,
   floor_ = std::exchange(next_floor_, WatermarksOf(streams, config_.nodes));
   inquiry_.Begin(std::move(inquiry_.range.first), floor_, store, config_);
   ++turn_;
-  Ask(1, effects);
+  Ask(distrusts_peers_ ? config_.nodes : 1, effects);
 }
 
 void Scrub::Ask(int peers, Effects& effects) {
@@ -61,10 +63,44 @@ void Scrub::Ask(int peers, Effects& effects) {
   inquiry_.Ask(to, {.floor = floor_}, config_, effects);
 }
 
+void Scrub::EndPass() {
+  turn_ = ++pass_;
+  lost_ = is_pass_complete_ ? lost_in_pass_ : lost_by_peers();
+  if (is_pass_complete_ && lost_ == 0) distrusts_peers_ = false;
+  lost_in_pass_ = 0;
+  is_pass_complete_ = true;
+}
+
+void Scrub::KeepLastCopies(const Store& store, std::vector<Correction>& wrong) {
+  std::vector<Correction> harmless;
+  for (Correction& correction : wrong) {
+    const EntryPtr held = store.entries().Find(correction.key);
+    bool discards = false;
+    if (!correction.entry.has_value()) {
+      const auto twin = std::ranges::find(restored_, held->version);
+      discards = twin == restored_.end();
+      if (!discards) restored_.erase(twin);
+    } else if (const Entry theirs = correction.entry->get(); held == nullptr) {
+      if (restored_.size() == kRestoredMax) restored_.erase(restored_.begin());
+      restored_.push_back(theirs.version);
+    } else {
+      discards =
+          theirs.version < held->version && !(theirs.deleted && held->deleted);
+    }
+    if (discards) {
+      ++lost_in_pass_;
+      distrusts_peers_ = true;
+    } else {
+      harmless.push_back(std::move(correction));
+    }
+  }
+  wrong = std::move(harmless);
+}
+
 void Scrub::GoOn() {
   inquiry_.End();
   const bool is_whole = !inquiry_.range.last.has_value();
-  if (is_whole) turn_ = ++pass_;
+  if (is_whole) EndPass();
   inquiry_.range.first = is_whole ? "" : Next(*std::move(inquiry_.range.last));
   const Duration interval = config_.bracha.scrub_interval;
   deadline_ = now_ + (is_whole ? interval : interval / kPauses + 1);
@@ -94,6 +130,7 @@ std::vector<Correction> Scrub::HandleAnswer(NodeId from, const Message& message,
       return {};
     }
   }
+  KeepLastCopies(store, wrong);
   corrected_ += wrong.size();
   GoOn();
   return wrong;

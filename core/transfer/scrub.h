@@ -12,6 +12,9 @@
 // the floor, it is wrong. What is newer than the floor here or there is left out,
 // and looked at again in the next pass.
 //
+// It never discards a write that the peers lack. More than f of them may have lost their disks
+// while this node was down, and this may be the last copy. Such keys are only counted.
+//
 // It costs little: the digest of a range at a time, of one peer, and of another one in
 // the next pass. The others are asked only where it differs. It rests while the node
 // still gets its data.
@@ -19,6 +22,7 @@
 #ifndef DISTDB_CORE_TRANSFER_SCRUB_H_
 #define DISTDB_CORE_TRANSFER_SCRUB_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -70,12 +74,22 @@ class Scrub {
 
   // How many corrections there were since the node started.
   uint64_t corrected() const { return corrected_; }
+  // Keys whose latest write f + 1 peers lack, although they claim to have delivered it.
+  uint64_t lost_by_peers() const { return std::max(lost_, lost_in_pass_); }
+
+  // More than f peers may have lost data. That holds until a whole pass finds none missing.
+  void DistrustPeers() {
+    distrusts_peers_ = true;
+    is_pass_complete_ = false;
+  }
+  bool distrusts_peers() const { return distrusts_peers_; }
 
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(deadline_, asked_at_, wait_, now_, floor_, next_floor_, inquiry_,
-            knows_, corrected_, pass_, turn_);
+            knows_, corrected_, pass_, turn_, lost_, lost_in_pass_,
+            is_pass_complete_, distrusts_peers_, restored_);
   }
 
  private:
@@ -89,6 +103,9 @@ class Scrub {
   }
   bool AreAllTheSame() const;
   void GoOn();
+  // Removes and counts the corrections that would discard a write.
+  void KeepLastCopies(const Store& store, std::vector<Correction>& wrong);
+  void EndPass();
 
   const Config& config_;
   const int proof_;
@@ -105,6 +122,14 @@ class Scrub {
   uint64_t corrected_ = 0;
   uint64_t pass_ = 0;
   uint64_t turn_ = 0;  // Who is asked first.
+  uint64_t lost_ = 0;  // As of the last pass.
+  uint64_t lost_in_pass_ = 0;
+  // Every range of this pass was compared. The first pass begins with an empty floor.
+  bool is_pass_complete_ = false;
+  bool distrusts_peers_ = false;
+  // The versions of the last few keys that were missing here; the oldest makes room. A write with
+  // one of these that the peers lack is the same write under a corrupted key.
+  std::vector<Version> restored_;
 };
 
 }  // namespace distdb::transfer

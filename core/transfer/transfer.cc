@@ -337,7 +337,14 @@ RangeVerdict Transfer::Decide(const Store& store) const {
   std::vector<const PeerClaim*> all;
   all.reserve(claims.size());
   for (const PeerClaim& claim : claims) all.push_back(&claim);
-  return Judge(store, floor_, inquiry_.range, all, proof_, patience);
+  const auto may_be_collected = [this](const std::string& key) {
+    // Mode broadcast keeps all tombstones.
+    if (is_best_effort_ || distrusts_peers_) return false;
+    // A check skips nothing, so only a key in doubt can have missed its delete.
+    return phase_ == Phase::kComparing || DoubtsOfTold().IsAbout(key);
+  };
+  return Judge(store, floor_, inquiry_.range, all, proof_, patience,
+               may_be_collected);
 }
 
 void Transfer::NoteNamed(const Doubt& doubt) {

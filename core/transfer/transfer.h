@@ -128,6 +128,8 @@ class Transfer {
     doubts_.NoteOwn(streams.Watermark(config_.self));
   }
   Time NextDeadline() const { return deadline_; }
+  // While this is set, a key that peers lack is kept, and not taken for a deleted one.
+  void set_distrusts_peers(bool distrusts) { distrusts_peers_ = distrusts; }
 
   // The next of what the store will have, for the snapshot that says so; absent:
   // that was all.
@@ -183,7 +185,8 @@ class Transfer {
             has_seen_, seen_, seen_at_, rests_first_, has_records_, knows_,
             late_, floor_, next_floor_, floor_at_, positions_, has_, runs_,
             next_run_, bytes_, percent_, keys_, keys_told_, doubts_, found_,
-            begun_, brings_, number_at_, first_took_, looks_, vain_checks_);
+            begun_, brings_, number_at_, first_took_, looks_, vain_checks_,
+            distrusts_peers_);
   }
 
  private:
@@ -253,6 +256,7 @@ class Transfer {
   bool rests_first_ = false;  // It has just started.
   // Of all that is in doubt there are records (DoubtUntil): a start finds it again.
   bool has_records_ = false;
+  bool distrusts_peers_ = false;
   NodeSet knows_;
   NodeSet late_;
   Floor floor_;
