@@ -54,6 +54,10 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Create(
   if (!replicator.ok()) return replicator.status();
   std::unique_ptr<Replica> replica(
       new Replica(config, *mode, *std::move(replicator)));
+  if (absl::Status status = replica->horizon().CheckLog(*replica->replicator_);
+      !status.ok()) {
+    return status;
+  }
   if (absl::Status status = replica->RestoreStore(records); !status.ok()) {
     return status;
   }

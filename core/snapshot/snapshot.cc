@@ -61,7 +61,8 @@ absl::StatusOr<SnapshotHeader> DecodeSnapshotHeader(const Record& record,
   return absl::DataLossError(absl::StrCat(
       "record ", record.token.value(), " (", RecordKindName(record.kind),
       ") is not a valid header for a snapshot of ", nodes,
-      " streams; start the node with its former configuration"));
+      " streams; start the node with its former configuration, and change "
+      "members with `distdb members add` or `remove`"));
 }
 
 std::optional<SnapshotPlace> FindSnapshot(absl::Span<const Record> records) {

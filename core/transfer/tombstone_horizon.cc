@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "core/bracha/quorum.h"
 #include "core/fields.h"
 #include "core/knob.h"
@@ -119,6 +120,17 @@ void TombstoneHorizon::Tell(NodeSet knows, Streams& streams, Effects& effects) {
   if (knows.empty() || kept_.empty()) return;
   effects.send.push_back({knows, MessageWith(kept_, MessageKind::kCompare,
                                              kPromisesNumber, config_)});
+}
+
+absl::Status TombstoneHorizon::CheckLog(const Streams& streams) const {
+  std::vector<Promise> kept;
+  ReadKept(streams, kept);
+  if (kept.empty() || kept.size() == held_.size()) return absl::OkStatus();
+  return absl::DataLossError(
+      absl::StrCat("the log was written by a cluster of ", kept.size(),
+                   ", but the configuration lists ", held_.size(),
+                   "; undo the edit of `members`, and use `distdb members add` "
+                   "or `remove`"));
 }
 
 void TombstoneHorizon::Recover(const Streams& streams) {

@@ -40,6 +40,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/message.h"
@@ -79,6 +80,8 @@ class TombstoneHorizon {
   void HandleTick(Time now, Timestamp applied, bool is_whole,
                   const Transfer& transfer, Streams& streams, Store& store,
                   Effects& effects);
+  // DataLoss if the promises in the log are those of a cluster of another size.
+  absl::Status CheckLog(const Streams& streams) const;
   // After a start: to what this node has held others.
   void Recover(const Streams& streams);
   // A node tells of them while it has deleted keys to forget. Later it answers who still

@@ -311,5 +311,19 @@ TEST(HorizonTest, ANodeThatLostItsDiskWritesNothingOlderThanItPromised) {
   for (int node = 0; node < 4; ++node) EXPECT_EQ(cluster.Get(node, "k"), "v");
 }
 
+TEST(PromisesInTheLogTest, ThoseOfASmallerClusterAreRefused) {
+  testing::Cluster cluster(
+      3, [](Config& config) { config.bracha.forget_interval = kSecond; });
+  cluster.Call(0,
+               distdb::Write{
+                   .mutations = {{.kind = MutationKind::kDelete, .key = "a"},
+                                 {.kind = MutationKind::kDelete, .key = "b"}}});
+  cluster.Run();
+  Config grown = cluster.config(0);
+  grown.nodes = 4;
+  EXPECT_TRUE(
+      absl::IsDataLoss(Replica::Create(grown, cluster.disk(0)).status()));
+}
+
 }  // namespace
 }  // namespace distdb

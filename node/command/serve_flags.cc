@@ -24,6 +24,7 @@
 #include "node/command/size_flag.h"
 #include "node/config/config.pb.h"
 #include "node/config/config_limits.h"
+#include "node/config/member_count.h"
 
 ABSL_FLAG(std::string, listen_host, "",
           "Listen on this IP address (file: listen_host).");
@@ -333,6 +334,8 @@ absl::Status OverrideFromFlags(NodeConfig& config) {
   if (absl::GetFlag(FLAGS_three_phases)) config.set_three_phases(true);
   status.Update(OverridePlainHttp(config));
   status.Update(OverrideRecording(config));
+  // Only now are the mode and the data directory known.
+  status.Update(CheckMemberCount(config));
   return status;
 }
 

@@ -21,6 +21,7 @@
 #include "core/modes.h"
 #include "core/version.h"
 #include "net/tls/keys.h"
+#include "node/config/member_count.h"
 #include "node/log/directory.h"
 #include "node/log/open_files.h"
 
@@ -115,6 +116,7 @@ absl::Status LocalReplica::Load(const Start& start) {
         absl::StrCat(opened->log->path(), ": ", replica.status().message()));
   }
   if (!settled.ok()) return settled;
+  RecordMemberCount(config_);
   driver_ = std::make_unique<Driver>(
       *std::move(replica), std::move(opened->log), ReadClocks, start.host);
   is_replaying_ = driver_->replica().IsApplying();

@@ -1,0 +1,45 @@
+// Operating a cluster in modes bracha and broadcast, when nodes are absent or have lost their
+// disks.
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <signal.h>
+
+#include <fstream>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "net/socket.h"
+#include "net/tls/keys.h"
+#include "node/config/cluster_files.h"
+#include "node/testing/program.h"
+#include "node/testing/temp_dir.h"
+#include "node/testing/test_cluster.h"
+
+namespace distdb {
+namespace {
+
+using ::testing::HasSubstr;
+
+TEST(LeaderlessTest, ALogRefusesAConfigurationWithAnotherMember) {
+  for (const ReplicationMode mode : {BRACHA, BROADCAST}) {
+    TestCluster cluster(1, "", mode);
+    cluster.Kill(1);
+    const std::string config = ConfigPath(cluster->dir(), 1);
+    std::ofstream(config, std::ios::app)
+        << "members { id: 2 public_key: \""
+        << ToString(PrivateKey::Generate()->public_key())
+        << "\" peer_address: \"127.0.0.1:1\" client_address: \"127.0.0.1:2\" "
+           "}\n";
+    const Finished check = RunDistdb({"check", config});
+    ASSERT_EQ(check.exit, (ChildExit{2, 0}));
+    EXPECT_THAT(check.err, HasSubstr("`distdb members add`"));
+    EXPECT_EQ(RunDistdb({"serve", cluster.ConfigFlag(1)}).err, check.err);
+    ASSERT_TRUE(cluster->LoseDisk(1).ok());
+    EXPECT_EQ(RunDistdb({"check", config}).exit, (ChildExit{0, 0}));
+  }
+}
+
+}  // namespace
+}  // namespace distdb
