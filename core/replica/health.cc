@@ -102,12 +102,25 @@ int NodesNeeded(const Replica& replica, NodeSet up) {
   const int voters = replica.Voters().size();
   if (is_new) return voters;
   int needed = RowOf(config.mode).nodes_needed(voters);
-  if (!leads.has_value() || leads->leader.has_value()) return needed;
+  if (!leads.has_value())
+    return std::max(needed, replica.recall().NodesNeeded(replica.replicator()));
+  if (leads->leader.has_value()) return needed;
   // Some that are up may be no help to elect one.
   for (const NodeId peer : up.Without(config.self)) {
     if (!replica.replicator().Counts(peer)) ++needed;
   }
   return needed;
+}
+
+NodeSet AwaitedForVoteRecovery(const Replica& replica, NodeSet up) {
+  const int needed = replica.recall().NodesNeeded(replica.replicator());
+  up.Insert(replica.config().self);
+  if (needed <= up.size() ||
+      needed <=
+          RowOf(replica.config().mode).nodes_needed(replica.Voters().size()))
+    return NodeSet();
+  return replica.Voters().Where(
+      [up](NodeId node) { return !up.Contains(node); });
 }
 
 bool HistoryIsSupported(const Replica& replica) {

@@ -50,6 +50,10 @@ std::optional<Leadership> LeadershipOf(const Replica& replica);
 // How many nodes must be up for writes.
 int NodesNeeded(const Replica& replica, NodeSet up);
 
+// The members that are down, if this node needs more than a quorum to learn its earlier votes
+// (transfer/vote_recovery.h), and too few are up.
+NodeSet AwaitedForVoteRecovery(const Replica& replica, NodeSet up);
+
 // Whether this node has all that it may be asked for: not after its disk was lost, until
 // the others have given it back.
 bool HasItsData(const Replica& replica);

@@ -131,9 +131,18 @@ bool VoteRecovery::AreEnoughUp(const Streams& streams) const {
   return up + absent_max >= others_.size();
 }
 
-bool VoteRecovery::IsAnswered(const Streams& streams) const {
+int VoteRecovery::NodesNeeded(const Streams& streams) const {
+  if (!Holds()) return 0;
+  const int nodes = others_.size() + 1;
+  if (proof_ == 2 && MayHaveLostProposal(streams)) return nodes;
+  const bool lacks_votes =
+      had_nothing_ || has_lost_ ||
+      (std::ssize(answers_) >= proof_ && !HasAllThatIsTold(streams));
+  return lacks_votes ? nodes - absent_max_ : 0;
+}
+
+bool VoteRecovery::MayHaveLostProposal(const Streams& streams) const {
   const int missing = others_.size() - static_cast<int>(answers_.size());
-  if (missing == 0) return true;
   // Some know of more than the disk does. If they lie, no more are silent for good than
   // the rest of those that may fail.
   const auto telling =
@@ -141,7 +150,13 @@ bool VoteRecovery::IsAnswered(const Streams& streams) const {
         return answer.second.payload.has_value() &&
                answer.second.seq >= streams.NextOwn();
       });
-  const bool has_lost = telling > 0 && telling + missing >= proof_;
+  return telling > 0 && telling + missing >= proof_;
+}
+
+bool VoteRecovery::IsAnswered(const Streams& streams) const {
+  const int missing = others_.size() - static_cast<int>(answers_.size());
+  if (missing == 0) return true;
+  const bool has_lost = MayHaveLostProposal(streams);
   // The lost disk is the one fault that four to six nodes survive: all others answer.
   if (has_lost && proof_ == 2) return false;
   // Who speaks of other things only is of an earlier version.

@@ -108,6 +108,9 @@ class VoteRecovery {
   // Whether this node may have lost all that there is: its disk is empty, and too few
   // others have told yet whether it ever had anything.
   bool MayLackAll() const { return IsUnderWay() && had_nothing_; }
+  // How many nodes must be up, this one included, before it can propose. 0 if it proposes already,
+  // or seems to have its disk.
+  int NodesNeeded(const Streams& streams) const;
   // A peer is there. It has time to answer, and again when it turns out that it can
   // be asked.
   void HandlePeer(NodeId peer) { GiveTime(peer, met_); }
@@ -156,6 +159,8 @@ class VoteRecovery {
   bool HasAllThatIsTold(const Streams& streams) const;
   // Whether no more are down than may be.
   bool AreEnoughUp(const Streams& streams) const;
+  // Whether the answers so far suggest that this node has forgotten a proposal.
+  bool MayHaveLostProposal(const Streams& streams) const;
   bool IsAnswered(const Streams& streams) const;
   void Conclude(Streams& streams);
   void LearnVotes(Streams& streams);

@@ -22,6 +22,14 @@ namespace {
 
 using ::testing::HasSubstr;
 
+bool StatusComesToSay(TestCluster& cluster, int id, const std::string& text) {
+  return Eventually([&] {
+    absl::StatusOr<DatabaseClient> client = cluster->Connect(id);
+    return client.ok() &&
+           absl::StrContains(client->Status().value_or(""), text);
+  });
+}
+
 TEST(LeaderlessTest, ALogRefusesAConfigurationWithAnotherMember) {
   for (const ReplicationMode mode : {BRACHA, BROADCAST}) {
     TestCluster cluster(1, "", mode);
@@ -39,6 +47,23 @@ TEST(LeaderlessTest, ALogRefusesAConfigurationWithAnotherMember) {
     ASSERT_TRUE(cluster->LoseDisk(1).ok());
     EXPECT_EQ(RunDistdb({"check", config}).exit, (ChildExit{0, 0}));
   }
+}
+
+TEST(LeaderlessTest, TwoNewNodesOfThreeNameTheThird) {
+  TestCluster cluster(3);
+  cluster.EndAll(SIGKILL);
+  for (const int id : {1, 2}) {
+    ASSERT_TRUE(cluster->LoseDisk(id).ok());
+    ASSERT_TRUE(cluster->Launch(id).ok());
+  }
+  ASSERT_TRUE(StatusComesToSay(cluster, 1, "start node 3"));
+  for (const absl::Status& refusal :
+       {cluster->Connect(1)->Put("k", "v").status(),
+        cluster->Connect(1)->Get("k", {}).status()})
+    EXPECT_THAT(refusal.ToString(),
+                ::testing::ContainsRegex("TRYAGAIN.*start node 3"));
+  cluster.Start(3);
+  EXPECT_TRUE(cluster->Connect(1)->Put("k", "v").ok());
 }
 
 }  // namespace

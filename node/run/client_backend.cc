@@ -90,7 +90,7 @@ void ClientBackend::Submit(Request asked, flow::Sender sender) {
     if (absl::Status may = request_gate_.CheckStaleRead(); !may.ok())
       return Refuse(client, request, std::move(may));
   }
-  if (peers_.quorum().HopelessAt() != kNever && IsForALeader(asked.command)) {
+  if (peers_.quorum().HopelessAt() != kNever && NeedsPeers(asked.command)) {
     return peers_.quorum().Add(std::move(asked), loop_.now());
   }
   local_.driver().Handle(std::move(asked));
@@ -154,8 +154,10 @@ void ClientBackend::RefuseHeld(const Request& write, const absl::Status& why) {
                    "applied; retry, or use another node"));
 }
 
-bool ClientBackend::IsForALeader(const Command& read) const {
-  if (!local_.replica().replicator().Leads().has_value()) return false;
+bool ClientBackend::NeedsPeers(const Command& read) const {
+  if (!local_.replica().replicator().Leads().has_value() &&
+      peers_.quorum().awaited().empty())
+    return false;
   return !IsStaleRead(read);
 }
 
@@ -207,6 +209,8 @@ void ClientBackend::PassWrites() {
   const Time now = loop_.now();
   peers_.quorum().SetNeeded(NodesNeeded(local_.replica(), peers_.links().Up()),
                             local_.replica().Voters().size());
+  peers_.quorum().set_awaited(
+      AwaitedForVoteRecovery(local_.replica(), peers_.links().Up()));
   AdmitWrites();
   for (Request& request : write_gate_.Open(now, HasWritesUnderWay())) {
     peers_.quorum().Add(std::move(request), now);

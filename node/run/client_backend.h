@@ -158,7 +158,7 @@ class ClientBackend final : public Backend {
   bool HasWritesUnderWay() const;
   void AdmitWrites();
   // Whether the read needs the confirmation of other nodes.
-  bool IsForALeader(const Command& read) const;
+  bool NeedsPeers(const Command& read) const;
   // Whether every member has connected, with a release that keeps MVCC history.
   bool AllKnowHistory() const;
   bool NeedsAuthBarrier(const Request& write) const;

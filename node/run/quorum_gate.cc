@@ -11,6 +11,7 @@
 #include "core/event.h"
 #include "core/service/command_bytes.h"
 #include "core/types.h"
+#include "node/status/status_text.h"
 
 namespace distdb {
 
@@ -42,6 +43,12 @@ std::vector<Request> QuorumGate::TakeRefused(Time now) {
 }
 
 absl::Status QuorumGate::Refusal(const Command& command) const {
+  if (!awaited_.empty()) {
+    return absl::ResourceExhaustedError(absl::StrCat(
+        up_, " of ", nodes_, " nodes up, ", needed_,
+        " needed: ", IsWrite(command) ? "nothing was written; " : "",
+        DescribeAwaited(awaited_, needed_ - up_)));
+  }
   if (needed_ > nodes_) {
     return absl::ResourceExhaustedError(absl::StrCat(
         up_, " of ", nodes_, " nodes up, but too many lack their data: ",

@@ -24,6 +24,7 @@
 #include "core/config.h"
 #include "core/event.h"
 #include "core/modes.h"
+#include "core/node_set.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -50,6 +51,10 @@ class QuorumGate {
     needed_ = needed;
     nodes_ = nodes;
   }
+
+  // See AwaitedForVoteRecovery.
+  void set_awaited(NodeSet awaited) { awaited_ = awaited; }
+  NodeSet awaited() const { return awaited_; }
 
   // Requires a request that needs others.
   void Add(Request request, Time now);
@@ -81,6 +86,7 @@ class QuorumGate {
 
   int nodes_;
   int needed_;
+  NodeSet awaited_;
   int up_ = 1;
   Time changed_;
   std::deque<Waiting> waiting_;

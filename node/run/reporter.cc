@@ -161,6 +161,7 @@ NodeView Reporter::View() const {
   const Health health =
       HealthOf(replica, peers_.links().Up().With(view.self), now);
   view.nodes_needed = health.needed;
+  view.awaited = AwaitedForVoteRecovery(replica, health.up);
   view.secured = members_.keys() != nullptr;
   view.certificate_ends = certificate_ends_;
   view.links = peers_.links().Totals();

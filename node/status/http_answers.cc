@@ -203,6 +203,9 @@ std::string WhyNot(absl::string_view check, const NodeView& view) {
   if (check == kReadCheck)
     return "linearizable reads at this node do not complete";
   if (check == kDataCheck) {
+    if (!view.awaited.empty())
+      return DescribeAwaited(view.awaited,
+                             view.nodes_needed - HealthOf(view).up.size());
     return "this node is still catching up";
   }
   if (check == kDiskCheck) {

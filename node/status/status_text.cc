@@ -221,6 +221,9 @@ std::string Headline(const NodeView& view) {
   }
   if (const std::string lost = TooManyLostDisks(view, health); !lost.empty())
     return absl::StrCat(of, "; ", lost);
+  if (!view.awaited.empty())
+    return absl::StrCat(of, "; ",
+                        DescribeAwaited(view.awaited, view.nodes_needed - up));
   const int f = health.faults_max;
   const int missing = view.nodes_needed - up + health.Idle().size();
   if (missing > 0 && view.nodes_needed > mode.nodes_needed(n) &&
@@ -554,6 +557,14 @@ std::string NodesText(const NodeView& view) {
                     "\n");
   }
   return text;
+}
+
+std::string DescribeAwaited(NodeSet awaited, int missing) {
+  return absl::StrCat(
+      "this node is new or has lost data, and must first ask its peers whether "
+      "it has voted before: start ",
+      missing < awaited.size() ? absl::StrCat(missing, " of ") : "",
+      membership::Names(awaited));
 }
 
 bool IsMemoryFull(const NodeView& view) {

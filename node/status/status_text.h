@@ -140,6 +140,7 @@ struct NodeView {
   // rest is not known.
   std::optional<uint64_t> loading;
   int nodes_needed = 0;  // For writes, as things stand.
+  NodeSet awaited;       // See AwaitedForVoteRecovery.
   DriverStats driver;
   ClusterStats cluster;
   size_t writes_pending = 0;
@@ -191,6 +192,9 @@ std::vector<std::optional<uint64_t>> InstancesBehind(const NodeView& view);
 // the leader, and `release` says what a member runs. One whose
 // clock is wrong has `clock=+3600.0s`.
 std::string NodesText(const NodeView& view);
+
+// Why a node waits for `missing` of these nodes, and the remedy.
+std::string DescribeAwaited(NodeSet awaited, int missing);
 
 // Whether a member has no memory left for data, so that all refuse what adds some.
 bool IsMemoryFull(const NodeView& view);
