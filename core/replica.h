@@ -149,6 +149,8 @@ class Replica {
   // What time it is, as of the last Tick: by the own wall clock, or by those of others
   // where that one is wrong.
   WallTime wall_now() const { return time_.wall_now(); }
+  // In modes without a log order, the next write gets a later timestamp than this.
+  Timestamp latest_timestamp() const { return clock_.latest(); }
   // What the wall clocks of the members show.
   const Clocks& clocks() const { return time_.clocks(); }
   // How far the times at which keys expire here are ahead of the wall clocks, in

@@ -7,6 +7,7 @@
 
 #include <fstream>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -64,6 +65,29 @@ TEST(LeaderlessTest, TwoNewNodesOfThreeNameTheThird) {
                 ::testing::ContainsRegex("TRYAGAIN.*start node 3"));
   cluster.Start(3);
   EXPECT_TRUE(cluster->Connect(1)->Put("k", "v").ok());
+}
+
+TEST(LeaderlessTest, AWriteRefusedForTombstonesNamesTheAbsentMember) {
+  TestCluster cluster(4, "memory_max: 67108864\n");
+  cluster.Kill(4);
+  absl::StatusOr<DatabaseClient> client = cluster->Connect(1);
+  absl::Status put;
+  int keys = 0;
+  ASSERT_TRUE(Eventually([&] {
+    std::vector<Mutation> deletes;
+    for (int i = 0; i < 50; ++i)
+      deletes.push_back(
+          {.kind = MutationKind::kDelete,
+           .key = absl::StrCat(++keys, std::string(10'000, 'x'))});
+    client->Write(deletes).IgnoreError();
+    put = client->Put("k", "v").status();
+    return absl::StartsWith(put.message(), "OOM");
+  }));
+  const std::string cause = "take memory while node 4 is down";
+  EXPECT_THAT(put.ToString(), HasSubstr(cause));
+  EXPECT_TRUE(StatusComesToSay(cluster, 1, cause));
+  EXPECT_TRUE(
+      Eventually([&] { return absl::StrContains(cluster.Told(1), cause); }));
 }
 
 }  // namespace

@@ -40,6 +40,26 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the clock of node {{ $labels.node }} is {{ $value | humanizeDuration }} off"
+      - alert: DistdbLastCopy
+        expr: distdb_holds_last_copy == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} holds data that its peers have lost: back it up"
+      - alert: DistdbTimestampsAhead
+        expr: distdb_timestamps_ahead_seconds > 5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} stamps writes ahead of the clocks: an earlier write can win"
+      - alert: DistdbTombstonesHeld
+        expr: >-
+          min_over_time(distdb_keys_deleted[5m]) > 1 + distdb_keys / 10
+          and distdb_memory_used_bytes > 0.5 * distdb_memory_max_bytes
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is filling its memory with tombstones: see `distdb status`"
       - alert: DistdbDiskFull
         expr: distdb_disk_full == 1
         labels: {severity: critical}

@@ -20,7 +20,26 @@ tests:
       - {series: 'distdb_certificate_end_timestamp_seconds{job="distdb", instance="a"}', values: "604900x10"}
       - {series: 'distdb_clock_offset_seconds{job="distdb", instance="a", node="2"}', values: "0 0 -3600x8"}
       - {series: 'distdb_clock_offset_seconds{job="distdb", instance="a", node="1"}', values: "0x10"}
+      - {series: 'distdb_holds_last_copy{job="distdb", instance="a"}', values: "1x10"}
+      - {series: 'distdb_timestamps_ahead_seconds{job="distdb", instance="a"}', values: "60x10"}
+      - {series: 'distdb_keys_deleted{job="distdb", instance="a"}', values: "500x10"}
+      - {series: 'distdb_keys{job="distdb", instance="a"}', values: "100x10"}
     alert_rule_test:
+      - eval_time: 6m
+        alertname: DistdbLastCopy
+        exp_alerts:
+          - exp_labels: {severity: critical, job: distdb, instance: a}
+            exp_annotations: {summary: "a holds data that its peers have lost: back it up"}
+      - eval_time: 6m
+        alertname: DistdbTimestampsAhead
+        exp_alerts:
+          - exp_labels: {severity: warning, job: distdb, instance: a}
+            exp_annotations: {summary: "a stamps writes ahead of the clocks: an earlier write can win"}
+      - eval_time: 6m
+        alertname: DistdbTombstonesHeld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: distdb, instance: a}
+            exp_annotations: {summary: "a is filling its memory with tombstones: see `distdb status`"}
       - {eval_time: 2m, alertname: DistdbClockWrong, exp_alerts: []}
       - eval_time: 3m
         alertname: DistdbClockWrong

@@ -24,6 +24,7 @@
 #include "node/config/member_count.h"
 #include "node/log/directory.h"
 #include "node/log/open_files.h"
+#include "node/status/hazards.h"
 
 namespace distdb {
 namespace {
@@ -158,6 +159,19 @@ void LocalReplica::Turn() {
   memory().NoteDisk(disk().holds_values(), disk().is_nearly_full(),
                     driver().log().bytes() + disk().free_bytes().value_or(0));
   memory().Turn();
+  if (loop_.now() >= check_hazards_at_) LogHazards();
+}
+
+void LocalReplica::LogHazards() {
+  const Time now = loop_.now();
+  check_hazards_at_ = now + kSecond;
+  const auto hazards =
+      HazardsOf(replica(), memory().Tightest().percent()).All();
+  for (size_t i = 0; i < hazards.size(); ++i) {
+    if (hazards[i].empty() || now < log_hazard_at_[i]) continue;
+    log_hazard_at_[i] = now + 600 * kSecond;
+    narrator_.Error("hazard", hazards[i]);
+  }
 }
 
 void LocalReplica::StartSync() {

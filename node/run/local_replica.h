@@ -8,6 +8,7 @@
 #define DISTDB_NODE_RUN_LOCAL_REPLICA_H_
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -98,6 +99,9 @@ class LocalReplica {
   Vitals OwnVitals() const;
 
  private:
+  // Logs each of the Hazards when it begins, and again every ten minutes.
+  void LogHazards();
+
   template <typename T>
   static T& Loaded(const std::unique_ptr<T>& part) {
     DISTDB_CHECK(part != nullptr, "the log has been read");
@@ -123,6 +127,8 @@ class LocalReplica {
   std::unique_ptr<MemoryCare> memory_;
   std::unique_ptr<ValuePrefetcher> prefetcher_;
   bool has_logged_read_error_ = false;
+  Time check_hazards_at_;
+  std::array<Time, 3> log_hazard_at_;  // As in Hazards::All.
 };
 
 }  // namespace distdb

@@ -11,6 +11,7 @@
 #include "core/event.h"
 #include "core/out_of_memory.h"
 #include "core/types.h"
+#include "node/status/hazards.h"
 
 namespace distdb {
 namespace {
@@ -46,7 +47,11 @@ absl::Status MemoryCare::Admit(const Command& command, bool restores) {
   if (gate_.Admits(command, used(), restores)) return absl::OkStatus();
   if (const auto node = gate_.ShortOfDisk()) return OutOfDisk(*node);
   gate_.NoteRefused(command);
-  return OutOfMemory();
+  const std::string cause =
+      HazardsOf(driver_->replica(), Tightest().percent()).tombstones;
+  if (cause.empty()) return OutOfMemory();
+  return absl::ResourceExhaustedError(
+      absl::StrCat(kOutOfMemory, " ", cause, "."));
 }
 
 bool MemoryCare::Pin(Revision revision) {

@@ -276,6 +276,17 @@ constexpr StatusField kFields[] = {
      "Keys that differed from the other replicas and were repaired.",
      [](View view) -> StatusValue { return view.keys_corrected; },
      InfoSection::kNone, Brief::kUnlessZero, "distdb_keys_corrected_total"},
+    {"holds_last_copy",
+     "1 if this node has data that too many peers have lost; back it up.",
+     [](View view) -> StatusValue {
+       return view.hazards.last_copy.empty() ? 0 : 1;
+     },
+     InfoSection::kNone, Brief::kUnlessZero, "distdb_holds_last_copy"},
+    {"timestamps_ahead_s",
+     "How far write timestamps are ahead of the clocks, in bracha and "
+     "broadcast.",
+     [](View view) -> StatusValue { return view.timestamps_ahead / kSecond; },
+     InfoSection::kNone, Brief::kUnlessZero, "distdb_timestamps_ahead_seconds"},
     {"expiries_ahead_ms",
      "How far the log clock is ahead of wall time; clients are not affected.",
      [](View view) -> StatusValue { return view.expiries_ahead; }},

@@ -221,6 +221,8 @@ std::string Headline(const NodeView& view) {
   }
   if (const std::string lost = TooManyLostDisks(view, health); !lost.empty())
     return absl::StrCat(of, "; ", lost);
+  if (!view.hazards.last_copy.empty())
+    return absl::StrCat(of, "; ", view.hazards.last_copy);
   if (!view.awaited.empty())
     return absl::StrCat(of, "; ",
                         DescribeAwaited(view.awaited, view.nodes_needed - up));
@@ -595,7 +597,8 @@ bool IsHealthy(const NodeView& view) {
   return health.WritesGoOn() && !KnowsNoLeader(view) &&
          !HaveTooManyFailed(view, health) && health.Idle().empty() &&
          !IsMemoryFull(view) && view.keys_corrected == 0 &&
-         view.log_damaged == 0 && view.faults.empty();
+         view.log_damaged == 0 && view.faults.empty() &&
+         view.hazards.last_copy.empty();
 }
 
 std::string KeysCorrected(uint64_t keys) {
@@ -629,6 +632,9 @@ std::string StatusText(const NodeView& view) {
     const std::string scarce = TellScarceMemory(*view.memory_tightest);
     absl::StrAppend(&alarms, scarce.empty() ? "" : "; ", scarce);
   }
+  for (const std::string& hazard :
+       {view.hazards.tombstones, view.hazards.timestamps})
+    absl::StrAppend(&alarms, hazard.empty() ? "" : "; ", hazard);
   return absl::StrCat(Headline(view), ObserversDown(view), WrongClocks(view),
                       OrderedAlarms(view), alarms, "\n", lines.text());
 }

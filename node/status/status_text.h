@@ -29,6 +29,7 @@
 #include "node/redis/server.h"
 #include "node/status/cluster_stats.h"
 #include "node/status/driver_stats.h"
+#include "node/status/hazards.h"
 #include "node/status/iteration_times.h"
 #include "node/tell/process_use.h"
 
@@ -98,6 +99,8 @@ struct NodeView {
   NodeSet expiry_waits_for;     // See expiry_wait.h.
   uint64_t keys_corrected = 0;  // See transfer/scrub.h.
   int64_t expiries_ahead = 0;   // See Replica::ExpiriesAhead.
+  Hazards hazards;
+  Duration timestamps_ahead = 0;
   // Of what this node is getting from others.
   std::optional<transfer::Transfer::Progress> filling;
   uint64_t log_bytes = 0;
