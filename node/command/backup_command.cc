@@ -26,6 +26,7 @@
 #include "node/backup/file_io.h"
 #include "node/backup/page.h"
 #include "node/backup/report.h"
+#include "node/command/catch_up.h"
 #include "node/command/command_line.h"
 #include "node/command/database_client.h"
 #include "node/command/exit.h"
@@ -225,6 +226,9 @@ int RunBackup(const std::vector<std::string>& arguments) {
   if (!file.ok()) return Fail(kExitBadUsage, file.status());
   absl::StatusOr<DatabaseClient> client = ConnectToData();
   if (!client.ok()) return FailToConnect(client.status());
+  if (const std::string why = CatchUp(*client); !why.empty())
+    ReportToStderr(
+        "Warning: the backup may lack acknowledged writes, because " + why);
   const absl::Status status =
       exports ? ExportToEtcd(*client, **file, path)
               : BackUpNatively(*client, *std::move(file), path);

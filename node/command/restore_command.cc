@@ -25,6 +25,7 @@
 #include "node/backup/file.h"
 #include "node/backup/file_io.h"
 #include "node/backup/report.h"
+#include "node/command/catch_up.h"
 #include "node/command/command_line.h"
 #include "node/command/database_client.h"
 #include "node/command/exit.h"
@@ -191,6 +192,11 @@ absl::Status CheckRoom(const DatabaseClient& client, const std::string& status,
 int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   Demands& demands = backup.demands;
   const bool is_forced = absl::GetFlag(FLAGS_force);
+  if (const std::string why = CatchUp(client); !why.empty())
+    ReportToStderr(
+        "Warning: the cluster may hold keys that this restore does not see, "
+        "because " +
+        why);
   absl::StatusOr<int64_t> keys = client.KeyCount();
   if (IsRestoreInProgress(keys.status())) {
     ReportToStderr("an earlier restore has not finished; this one replaces it");
@@ -237,6 +243,9 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
     ReportToStderr(
         "authentication is enabled: clients authenticate as the restored "
         "users");
+  if (const std::string behind = AwaitReplication(client); !behind.empty())
+    ReportToStderr("Warning: the restored data has not reached " + behind +
+                   "; wait until `distdb nodes` shows behind=0 for all");
   std::printf("%s restored\n", backup.contents.c_str());
   return kExitDone;
 }

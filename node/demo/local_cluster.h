@@ -28,9 +28,9 @@
 #include "net/socket.h"
 #include "node/command/child_process.h"
 #include "node/command/database_client.h"
+#include "node/command/node_lines.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.pb.h"
-#include "node/demo/node_lines.h"
 #include "node/demo/port_reservation.h"
 
 namespace distdb {

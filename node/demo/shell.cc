@@ -22,9 +22,9 @@
 #include "core/command.h"
 #include "core/types.h"
 #include "node/command/database_client.h"
+#include "node/command/node_lines.h"
 #include "node/command/status_form.h"
 #include "node/demo/local_cluster.h"
-#include "node/demo/node_lines.h"
 #include "node/tell/format.h"
 
 namespace distdb {

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <fstream>
 #include <string>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
+#include "node/command/node_lines.h"
 #include "node/config/cluster_files.h"
 #include "node/testing/program.h"
 #include "node/testing/temp_dir.h"
@@ -88,6 +90,52 @@ TEST(LeaderlessTest, AWriteRefusedForTombstonesNamesTheAbsentMember) {
   EXPECT_TRUE(StatusComesToSay(cluster, 1, cause));
   EXPECT_TRUE(
       Eventually([&] { return absl::StrContains(cluster.Told(1), cause); }));
+}
+
+TEST(LeaderlessTest, ABackupOrRestoreAtANodeThatIsCutOffWarns) {
+  for (const ReplicationMode mode : {BRACHA, BROADCAST}) {
+    TestCluster cluster(2, "", mode);
+    const TempDir files;
+    const std::string dir = "--dir=" + cluster->dir();
+    ASSERT_TRUE(cluster->Connect(2)->Put("k", "v").ok());
+    const Finished whole = RunDistdb({"backup", files.path() + "/whole", dir});
+    EXPECT_THAT(whole.out, HasSubstr("1 entries"));
+    EXPECT_EQ(whole.err, "");
+    cluster.Kill(2);
+    const Finished alone = RunDistdb({"backup", files.path() + "/alone", dir});
+    EXPECT_EQ(alone.exit, (ChildExit{0, 0}));
+    EXPECT_THAT(alone.err, HasSubstr("node 1 cannot reach node 2"));
+    if (mode == BRACHA) continue;  // It refuses writes.
+    EXPECT_THAT(
+        RunDistdb({"restore", files.path() + "/whole", dir, "--force"}).err,
+        HasSubstr("has not reached node 2"));
+  }
+}
+
+TEST(LeaderlessTest, ABackupAtAnEmptiedNodeNamesTheSurvivor) {
+  TestCluster cluster;
+  ASSERT_TRUE(cluster->Connect(4)->Put("old", "v").ok());
+  ASSERT_TRUE(Eventually([&] {
+    return std::ranges::all_of(
+        ParseNodeLines(*cluster->Connect(4)->Nodes()),
+        [](const NodeLine& line) { return line.delivered[3] == 1; });
+  }));
+  for (const int id : {1, 2, 3}) cluster.Kill(id);
+  for (const int id : {1, 2, 3}) {
+    ASSERT_TRUE(cluster->LoseDisk(id).ok());
+    ASSERT_TRUE(cluster->Launch(id).ok());
+  }
+  ASSERT_TRUE(StatusComesToSay(cluster, 4, "nodes 1, 2 and 3 have lost data"));
+  ASSERT_TRUE(
+      Eventually([&] { return cluster->Connect(1)->Put("new", "v").ok(); }));
+  const TempDir files;
+  EXPECT_THAT(
+      RunDistdb({"backup", files.path() + "/a", "--dir=" + cluster->dir()}).err,
+      HasSubstr("back it up with --addr=" + ToString(cluster->endpoint(4))));
+  EXPECT_THAT(RunDistdb({"backup", files.path() + "/b",
+                         "--addr=" + ToString(cluster->endpoint(1))})
+                  .err,
+              HasSubstr("node 4 is ahead of node 1"));
 }
 
 }  // namespace

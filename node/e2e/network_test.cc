@@ -15,7 +15,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "node/command/child_process.h"
-#include "node/demo/node_lines.h"
+#include "node/command/node_lines.h"
 #include "node/testing/program.h"
 #include "node/testing/temp_dir.h"
 

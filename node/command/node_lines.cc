@@ -1,4 +1,4 @@
-#include "node/demo/node_lines.h"
+#include "node/command/node_lines.h"
 
 #include <cstdint>
 #include <utility>
@@ -19,6 +19,7 @@ bool ParseLine(absl::string_view text, NodeLine& line) {
   if (words.size() < 3 || !absl::SimpleAtoi(words[0], &line.id)) return false;
   line.up = words[2] == "up";
   for (absl::string_view word : words) {
+    if (word == "suspected=yes") line.suspected = true;
     if (word == "(asked)") line.asked = true;
     if (absl::ConsumePrefix(&word, "filling=")) {
       line.lacks_data = true;

@@ -1,4 +1,4 @@
-#include "node/demo/node_lines.h"
+#include "node/command/node_lines.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,7 +1,7 @@
 // The lines of `distdb nodes`, read back.
 
-#ifndef DISTDB_NODE_DEMO_NODE_LINES_H_
-#define DISTDB_NODE_DEMO_NODE_LINES_H_
+#ifndef DISTDB_NODE_COMMAND_NODE_LINES_H_
+#define DISTDB_NODE_COMMAND_NODE_LINES_H_
 
 #include <cstdint>
 #include <vector>
@@ -18,6 +18,7 @@ struct NodeLine {
   int filling = 0;  // So many percent of what it lacked it has got so far.
   // Per origin, what it has durably delivered; empty where that is unknown.
   std::vector<uint64_t> delivered;
+  bool suspected = false;  // It has been silent for a while.
 };
 
 // Lines that do not have the form of status_text.h are left out.
@@ -25,4 +26,4 @@ std::vector<NodeLine> ParseNodeLines(absl::string_view text);
 
 }  // namespace distdb
 
-#endif  // DISTDB_NODE_DEMO_NODE_LINES_H_
+#endif  // DISTDB_NODE_COMMAND_NODE_LINES_H_

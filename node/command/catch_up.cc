@@ -1,0 +1,148 @@
+#include "node/command/catch_up.h"
+
+#include <time.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/str_cat.h"
+#include "core/membership/node_names.h"
+#include "core/modes.h"
+#include "core/node_set.h"
+#include "node/command/node_lines.h"
+
+namespace distdb {
+namespace {
+
+// For about two seconds.
+bool PollBriefly(absl::FunctionRef<bool()> holds) {
+  constexpr timespec kPause{0, 50 * kMillisecond};
+  for (int i = 0; i < 40; ++i) {
+    if (holds()) return true;
+    nanosleep(&kPause, nullptr);
+  }
+  return false;
+}
+
+// The members, as one node sees them.
+struct Survey {
+  explicit Survey(DatabaseClient& client)
+      : lines(ParseNodeLines(client.Nodes().value_or(""))) {
+    std::erase_if(lines, [](const NodeLine& line) {
+      return line.id < 1 || line.id > kNodesMax;
+    });
+    const auto asked = std::ranges::find(lines, true, &NodeLine::asked);
+    if (asked != lines.end()) own = *asked;
+  }
+
+  NodeSet Where(absl::FunctionRef<bool(const NodeLine&)> holds) const {
+    NodeSet nodes;
+    for (const NodeLine& line : lines) {
+      if (holds(line)) nodes.Insert(NodeId(line.id - 1));
+    }
+    return nodes;
+  }
+
+  std::vector<NodeLine> lines;
+  NodeLine own;
+};
+
+bool HasDeliveredMore(const NodeLine& a, const NodeLine& b) {
+  for (size_t i = 0; i < a.delivered.size(); ++i) {
+    if (a.delivered[i] > (i < b.delivered.size() ? b.delivered[i] : 0))
+      return true;
+  }
+  return false;
+}
+
+bool HoldsLastCopy(DatabaseClient& client) {
+  return ValueInStatus(client.Status().value_or(""), "holds_last_copy") == "1";
+}
+
+std::string WhyBehind(const NodeLine& own, const Survey& goal) {
+  const NodeSet ahead = goal.Where(
+      [&](const NodeLine& line) { return HasDeliveredMore(line, own); });
+  if (!ahead.empty()) {
+    return absl::StrCat(membership::NamesAre(ahead), " ahead of node ", own.id,
+                        "; retry, or choose another node with --addr");
+  }
+  if (!own.lacks_data) return "";
+  return absl::StrCat(
+      "node ", own.id,
+      " is still catching up; retry, or choose another node with --addr");
+}
+
+std::string WhyCutOff(const Survey& survey, const ModeRow& mode) {
+  const NodeSet absent = survey.Where(
+      [](const NodeLine& line) { return !line.up || line.suspected; });
+  const int nodes = static_cast<int>(survey.lines.size());
+  if (absent.empty() || (!mode.IsBestEffort() &&
+                         nodes - absent.size() >= mode.nodes_needed(nodes)))
+    return "";
+  return absl::StrCat("node ", survey.own.id, " cannot reach ",
+                      membership::Names(absent),
+                      "; retry when they are connected");
+}
+
+}  // namespace
+
+std::string CatchUp(DatabaseClient& client) {
+  const ModeRow* const mode =
+      FindMode(ValueInStatus(client.Status().value_or(""), "mode"));
+  if (mode == nullptr || (mode->commands & kMayTransact) != 0) return "";
+  Survey goal(client);
+  if (HoldsLastCopy(client)) {
+    return absl::StrCat("the peers of node ", goal.own.id,
+                        " have lost data; back up one of them too, if they "
+                        "have taken writes since");
+  }
+  std::vector<std::pair<Endpoint, DatabaseClient>> others;
+  for (const Endpoint& address : client.OtherNodes()) {
+    absl::StatusOr<DatabaseClient> other = client.ConnectTo(address, kSecond);
+    if (!other.ok()) continue;
+    // A node that was cut off a moment ago does not know it yet.
+    const NodeLine line = Survey(*other).own;
+    if (!line.asked) continue;
+    if (HoldsLastCopy(*other)) {
+      return absl::StrCat(
+          "node ", line.id,
+          " reports data that its peers have lost; back it up with --addr=",
+          ToString(address));
+    }
+    goal.lines.push_back(line);
+    others.emplace_back(address, *std::move(other));
+  }
+  const auto has_caught_up = [&](DatabaseClient& node) {
+    const NodeLine own = Survey(node).own;
+    return own.asked && WhyBehind(own, goal).empty();
+  };
+  if (!PollBriefly([&] { return has_caught_up(client); })) {
+    for (auto& [address, other] : others) {
+      if (!has_caught_up(other)) continue;
+      client.TurnTo(address);
+      break;
+    }
+  }
+  const Survey now(client);
+  if (!now.own.asked) return "the node did not report its progress; retry";
+  const std::string behind = WhyBehind(now.own, goal);
+  return behind.empty() ? WhyCutOff(now, *mode) : behind;
+}
+
+std::string AwaitReplication(DatabaseClient& client) {
+  if (ValueInStatus(client.Status().value_or(""), "mode") != "broadcast")
+    return "";
+  const NodeLine goal = Survey(client).own;
+  NodeSet behind;
+  PollBriefly([&] {
+    behind = Survey(client).Where(
+        [&](const NodeLine& line) { return HasDeliveredMore(goal, line); });
+    return behind.empty();
+  });
+  return behind.empty() ? "" : membership::Names(behind);
+}
+
+}  // namespace distdb

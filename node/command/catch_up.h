@@ -1,0 +1,26 @@
+// In bracha and broadcast every read is local, so none shows whether a node has all acknowledged
+// writes. Commands that depend on that compare the nodes' watermarks instead. A Byzantine member
+// can report anything, so a difference only causes a short wait and a warning.
+//
+// In other modes these functions return an empty string.
+
+#ifndef DISTDB_NODE_COMMAND_CATCH_UP_H_
+#define DISTDB_NODE_COMMAND_CATCH_UP_H_
+
+#include <string>
+
+#include "node/command/database_client.h"
+
+namespace distdb {
+
+// Waits briefly until the client's node has what the others have delivered by now, or else turns to
+// a node that has it. Returns why the node may still lack acknowledged writes, with the remedy.
+std::string CatchUp(DatabaseClient& client);
+
+// In broadcast, where a write is acknowledged by one node alone, waits briefly until all members
+// have what this node has. Returns the names of those that do not.
+std::string AwaitReplication(DatabaseClient& client);
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_COMMAND_CATCH_UP_H_
