@@ -125,6 +125,8 @@ std::vector<Subcommand> NodeSubcommands() {
        "  DISTDB_LOG=debug distdb serve --config=… --log_phases=echo,ready\n"
        "  kill PID                    completes in-flight requests, then "
        "exits\n"
+       "  kill -USR1 PID              turns the debug log on; -USR2 turns it "
+       "off\n"
        "  kill -HUP PID               reloads keys, users and certificates; "
        "keeps connections"},
       {"check", "CONFIG",

@@ -1,5 +1,7 @@
 // What people are told of a cluster, and of what one of its nodes holds.
 
+#include "core/bracha/describe.h"
+
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -42,6 +44,38 @@ std::string Engine::DescribeCluster(const Config& config) {
                       policy == QuorumPolicy::kSafe ? "safe" : "n - 2f",
                       " quorums: ECHO ", quorums.echo, ", READY ",
                       quorums.ready, " and ", quorums.deliver);
+}
+
+std::string Engine::DescribeVotes(const InstanceId& id,
+                                  const Digest& digest) const {
+  if (id.epoch != config_.epoch || id.origin.value() >= streams_.size())
+    return "no such instance";
+  const Stream& stream = StreamOf(id.origin);
+  if (!stream.InWindow(id.seq))
+    return id.seq < stream.low() ? "already delivered" : "beyond the window";
+  const Instance& instance = stream.At(id.seq).instance;
+  Tally tally;
+  for (const Tally& each : instance.tallies()) {
+    if (each.digest == digest) tally = each;
+  }
+  const Quorums quorums = QuorumsOf(id.origin);
+  std::string text =
+      absl::StrCat("ECHO ", tally.echoes.size(), "/", quorums.echo, ", READY ",
+                   tally.readies.size(), "/", quorums.deliver);
+  if (quorums.support > 0 && !quorums.support_follows) {
+    absl::StrAppend(&text, ", fast path ",
+                    (tally.echoes | tally.claims).Without(id.origin).size(),
+                    "/", quorums.support);
+  }
+  if (!tally.claims.empty())
+    absl::StrAppend(&text, ", DELIVERED ", tally.claims.size(), "/",
+                    quorums.ready);
+  return text;
+}
+
+std::string DescribeVotes(const Replicator& replicator, const InstanceId& id,
+                          const Digest& digest) {
+  return static_cast<const Engine&>(replicator).DescribeVotes(id, digest);
 }
 
 void Engine::Describe(StateListener& listener) const {

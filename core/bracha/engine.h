@@ -157,6 +157,9 @@ class Engine final : public Replicator {
   // "with safe quorums: ECHO 3, READY 2 and 3".
   static std::string DescribeCluster(const Config& config);
   void Describe(StateListener& listener) const override;
+  // "ECHO 2/3, READY 0/3, fast path 1/2": the votes for this digest against their
+  // thresholds.
+  std::string DescribeVotes(const InstanceId& id, const Digest& digest) const;
 
   void Save(FieldWriter& writer) const override;
   void Load(FieldReader& reader) override;

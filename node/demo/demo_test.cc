@@ -63,6 +63,26 @@ TEST(DemoTest, RunsTheCommandsOnStandardInput) {
   }
 }
 
+TEST(DemoTest, TracesOneWriteAtAllRunningNodes) {
+  const Finished demo = RunDistdb({"demo", "--base_port=0"},
+                                  "put a 1\ntrace b 2\nkill 4\ntrace c 3\n");
+  EXPECT_EQ(demo.exit, kDone) << demo.err;
+  EXPECT_THAT(demo.out, Not(HasSubstr(" 1:1")));
+  for (const char* const line :
+       {"[node 1] SEND 1:2", "[node 4] Delivering 1:2", "fast path 2/2",
+        "[node 3] Received SEND 1:3 from 1", "[node 2] Voting READY 1:3: ECHO ",
+        "[node 2] Decided 1:3: ECHO "})
+    EXPECT_THAT(demo.out, HasSubstr(line));
+}
+
+TEST(DemoTest, WithTheDebugLogItTracesEveryWrite) {
+  const Finished demo = RunDistdb({"demo", "--base_port=0", "--log=debug"},
+                                  "put a 1\ndelete a\n");
+  EXPECT_EQ(demo.out, "1:1\n1:2\n");
+  EXPECT_THAT(demo.err, HasSubstr("[node 4] Decided 1:1"));
+  EXPECT_THAT(demo.err, HasSubstr("[node 4] Decided 1:2"));
+}
+
 TEST(DemoTest, WithoutInputItShowsItselfAround) {
   for (const std::string mode : {"bracha", "broadcast"}) {
     const Finished demo =

@@ -216,6 +216,8 @@ void LocalCluster::UseHttpOf(int id) {
   if (reserved.ok()) reservations_.push_back(*std::move(reserved));
 }
 
+std::string LocalCluster::LogFile(int id) const { return LogPath(dir_, id); }
+
 bool LocalCluster::IsRunning(int id) {
   const std::lock_guard<std::mutex> lock(children_mutex_);
   std::optional<ChildProcess>& child = children_[id - 1];

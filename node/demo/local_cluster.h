@@ -75,6 +75,9 @@ class LocalCluster {
     return http_addresses_[id - 1];
   }
 
+  std::string LogFile(int id) const;
+  bool logs_debug() const { return log_ == "debug"; }
+
   bool IsRunning(int id);
   // Of one that was started and not killed; it may have ended. Else 0.
   pid_t Pid(int id);

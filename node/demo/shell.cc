@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdio>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -25,6 +27,7 @@
 #include "node/command/node_lines.h"
 #include "node/command/status_form.h"
 #include "node/demo/local_cluster.h"
+#include "node/demo/write_trace.h"
 #include "node/tell/format.h"
 
 namespace distdb {
@@ -116,6 +119,8 @@ const std::vector<Shell::Entry>& Shell::Entries() {
       {"delete", "KEY", "delete a key; prints the write's token", 1, 1,
        &Shell::Delete},
       {"list", "[PREFIX]", "list keys and their values", 0, 1, &Shell::List},
+      {"trace", "KEY VALUE", "write a key, and show its messages at every node",
+       2, 2, &Shell::Trace},
       {"nodes", "", "show each node's state", 0, 0, &Shell::Nodes},
       {"status", "[all]", "show health and remaining fault tolerance", 0, 1,
        &Shell::Status},
@@ -157,9 +162,12 @@ Shell::Outcome Shell::PutAt(int id, const std::string& key,
                             const std::string& value) {
   absl::StatusOr<DatabaseClient> client = cluster_->Connect(id);
   if (!client.ok()) return Failed(client.status());
+  std::optional<WriteTrace> trace;
+  if (cluster_->logs_debug()) trace.emplace(cluster_);
   const absl::StatusOr<std::string> token = client->Put(key, value);
   if (!token.ok()) return Failed(token.status());
   Remember(*token);
+  if (trace.has_value()) std::fputs(trace->Lines(*token).c_str(), stderr);
   return Done(absl::StrCat(*token, "\n"));
 }
 
@@ -182,6 +190,15 @@ Shell::Outcome Shell::Put(const Words& words) {
   return PutAt(running.front(), words[0], words[1]);
 }
 
+Shell::Outcome Shell::Trace(const Words& words) {
+  if (cluster_->logs_debug()) return Put(words);  // Every write is traced.
+  const WriteTrace trace(cluster_);
+  Outcome put = Put(words);
+  if (!put.status.ok()) return put;
+  const std::string token(absl::StripAsciiWhitespace(put.text));
+  return Done(trace.Lines(token) + put.text);
+}
+
 Shell::Outcome Shell::Get(const Words& words) {
   const absl::StatusOr<int> id = NextReader();
   return id.ok() ? GetAt(*id, words[0]) : Failed(id.status());
@@ -192,10 +209,14 @@ Shell::Outcome Shell::Delete(const Words& words) {
   if (running.empty()) return Failed(NobodyRuns());
   absl::StatusOr<DatabaseClient> client = cluster_->Connect(running.front());
   if (!client.ok()) return Failed(client.status());
+  std::optional<WriteTrace> trace;
+  if (cluster_->logs_debug()) trace.emplace(cluster_);
   const absl::StatusOr<DatabaseClient::Deleted> deleted =
       client->Delete(words[0]);
   if (!deleted.ok()) return Failed(deleted.status());
   Remember(deleted->token);
+  if (trace.has_value())
+    std::fputs(trace->Lines(deleted->token).c_str(), stderr);
   return Done(absl::StrCat(deleted->token, "\n"));
 }
 

@@ -49,6 +49,7 @@ class Shell {
   using Words = std::vector<std::string>;
 
   Outcome Put(const Words& words);
+  Outcome Trace(const Words& words);
   Outcome Get(const Words& words);
   Outcome Delete(const Words& words);
   Outcome List(const Words& words);

@@ -127,6 +127,7 @@ void Driver::Step(const Event& event) {
   replica_->Step(event, effects_);
   ++stats_.steps;
   if (observer_ != nullptr) observer_->OnStep(event, effects_);
+  host_->OnStepped(event, effects_);
   if (effects_.differs) {
     disk_status_ = absl::AbortedError(
         replica_->AwaitsRepair()

@@ -64,6 +64,8 @@ class DriverHost {
   virtual void OnDelivered(const Delivery& delivery) = 0;
   // These keys are gone, as their time had come.
   virtual void OnExpired(const std::vector<std::string>& /*keys*/) {}
+  // Before the effects of this step are carried out.
+  virtual void OnStepped(const Event&, const Effects&) {}
   // After the deliveries of one step.
   virtual void OnApplied() {}
   // The state of another node has taken the place of the store.

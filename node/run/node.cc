@@ -43,6 +43,7 @@
 #include "node/run/ports.h"
 #include "node/run/proof_file.h"
 #include "node/run/quorum_gate.h"
+#include "node/run/vote_log.h"
 #include "node/status/last_leader.h"
 #include "node/status/status_text.h"
 #include "node/tell/datagram.h"
@@ -260,6 +261,7 @@ absl::Status Node::Run() {
     if (EventLoop::ReadClock() >= members_.tracker().relink_at())
       members_.Relink();
     if (signals_->TakeReload()) Reload();
+    if (const auto debug = signals_->TakeDebug()) narrator_.SetDebug(*debug);
     if (signals_->stops() > 0 && !request_gate_.drains_since().has_value())
       BeginDrain();
     if (etcd_ != nullptr) etcd_->Tick();
@@ -554,6 +556,10 @@ void Node::OnDelivered(const Delivery& delivery) {
   }
 
   if (etcd_ != nullptr) etcd_->service().OnDelivered(delivery, keys);
+}
+
+void Node::OnStepped(const Event& event, const Effects& effects) {
+  LogVotes(local_.replica(), event, effects, narrator_);
 }
 
 void Node::OnApplied() {

@@ -138,6 +138,7 @@ class Node : private PeerObserver, private DriverHost {
   void OnDelivered(const Delivery& delivery) override;
   void OnExpired(const std::vector<std::string>& keys) override;
   void OnApplied() override;
+  void OnStepped(const Event& event, const Effects& effects) override;
   void OnRestored() override;
   void OnFault(const Fault& fault) override;
   void OnProof(NodeId accused, const Payload& proof) override;

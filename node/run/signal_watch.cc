@@ -47,6 +47,8 @@ absl::StatusOr<std::unique_ptr<SignalWatch>> SignalWatch::Create(
   sigaddset(&signals, SIGTERM);
   sigaddset(&signals, SIGINT);
   sigaddset(&signals, SIGHUP);
+  sigaddset(&signals, SIGUSR1);
+  sigaddset(&signals, SIGUSR2);
   sigprocmask(SIG_BLOCK, &signals, nullptr);
   UniqueFd fd(signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC));
   if (!fd.is_open()) {
@@ -71,7 +73,9 @@ SignalWatch::~SignalWatch() { loop_->Remove(fd_.get()); }
 void SignalWatch::OnReady(Interest) {
   signalfd_siginfo signal;
   if (read(fd_.get(), &signal, sizeof(signal)) != sizeof(signal)) return;
-  if (signal.ssi_signo != SIGHUP) {
+  if (signal.ssi_signo == SIGUSR1 || signal.ssi_signo == SIGUSR2) {
+    debug_ = signal.ssi_signo == SIGUSR1;
+  } else if (signal.ssi_signo != SIGHUP) {
     ++stops_;
   } else if (IsHangup(signal)) {
     hung_up_ = true;

@@ -5,6 +5,8 @@
 // be read again. When the terminal closes in which the node runs, it ends the
 // node like every other program, unless that was started with nohup. Then the
 // kernel sends it, or a shell that passes it on.
+//
+// SIGUSR1 turns the debug log on, and SIGUSR2 turns it off.
 
 #ifndef DISTDB_NODE_RUN_SIGNAL_WATCH_H_
 #define DISTDB_NODE_RUN_SIGNAL_WATCH_H_
@@ -13,6 +15,7 @@
 #include <sys/types.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -28,7 +31,7 @@ std::string ReloadAnswerSocket(pid_t asker);
 
 class SignalWatch : private FdHandler {
  public:
-  // Blocks the three signals for this thread. `loop` outlives the watch.
+  // Blocks these signals for this thread. `loop` outlives the watch.
   static absl::StatusOr<std::unique_ptr<SignalWatch>> Create(EventLoop* loop);
   ~SignalWatch() override;
 
@@ -39,6 +42,10 @@ class SignalWatch : private FdHandler {
   bool TakeReload() { return std::exchange(reload_, false); }
   // The process that has asked for that last; 0: its number is not known here.
   pid_t reloader() const { return reloader_; }
+  // Whether the debug log was last turned on or off, since this was last asked.
+  std::optional<bool> TakeDebug() {
+    return std::exchange(debug_, std::nullopt);
+  }
 
  private:
   SignalWatch(UniqueFd fd, EventLoop* loop);
@@ -54,6 +61,7 @@ class SignalWatch : private FdHandler {
   int stops_ = 0;
   bool hung_up_ = false;
   bool reload_ = false;
+  std::optional<bool> debug_;
   pid_t reloader_ = 0;
 };
 

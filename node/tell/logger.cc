@@ -120,7 +120,7 @@ Logger::Logger(NodeId self, LogLevel level, LogFormat format, Clock clock)
       spdlog::pattern_time_type::utc);
   formatter->add_flag<JournalFlag>('*').set_pattern(PatternOf(format, self));
   lines_->set_formatter(std::move(formatter));
-  lines_->set_level(Native(level));
+  lines_->set_level(spdlog::level::debug);  // Log filters by level_.
   // A node goes on without its log.
   lines_->set_error_handler([](const std::string&) {});
 }

@@ -62,6 +62,7 @@ class Logger {
   ~Logger();
 
   bool Tells(LogLevel level) const { return level <= level_; }
+  void set_level(LogLevel level) { level_ = level; }
 
   // `event` names the kind, and lives as long as the logger: a literal.
   void Log(LogLevel level, absl::string_view event, absl::string_view text,

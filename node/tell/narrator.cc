@@ -1,5 +1,6 @@
 #include "node/tell/narrator.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -55,6 +56,7 @@ absl::StatusOr<LogPhases> ParseLogPhases(
 
 Narrator::Narrator(NodeId self, const NarratorOptions& options)
     : logger_(self, options.level, options.format, &EventLoop::ReadClock),
+      usual_level_(std::min(options.level, LogLevel::kInfo)),
       phases_(options.phases) {}
 
 void Narrator::Error(absl::string_view event, absl::string_view what,
@@ -75,17 +77,27 @@ bool Narrator::TellsPhase(absl::string_view phase) const {
 void Narrator::Sent(const Envelope& envelope) {
   const absl::string_view phase = MessageKindName(envelope.message.kind);
   if (!TellsPhase(phase)) return;
-  const InstanceId& instance = envelope.message.instance;
-  logger_.Log(LogLevel::kDebug, phase, DescribeEnvelope(envelope),
-              {{"origin", uint64_t{instance.origin.value()} + 1},
-               {"seq", instance.seq.value()}});
+  Phase(phase, envelope.message.instance, DescribeEnvelope(envelope));
 }
 
 void Narrator::Delivered(const Delivery& delivery) {
   if (!TellsPhase(kDelivering)) return;
-  logger_.Log(LogLevel::kDebug, kDelivering, DescribeDelivery(delivery),
-              {{"origin", uint64_t{delivery.instance.origin.value()} + 1},
-               {"seq", delivery.instance.seq.value()}});
+  Phase(kDelivering, delivery.instance, DescribeDelivery(delivery));
+}
+
+void Narrator::Phase(absl::string_view phase, const InstanceId& instance,
+                     absl::string_view what) {
+  if (!TellsPhase(phase)) return;
+  logger_.Log(LogLevel::kDebug, phase, what,
+              {{"origin", uint64_t{instance.origin.value()} + 1},
+               {"seq", instance.seq.value()}});
+}
+
+void Narrator::SetDebug(bool debug) {
+  logger_.set_level(LogLevel::kDebug);
+  Info("log", debug ? "the debug log is on; SIGUSR2 turns it off"
+                    : "the debug log is off");
+  if (!debug) logger_.set_level(usual_level_);
 }
 
 void Narrator::Proven(const Fault& fault) {

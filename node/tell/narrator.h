@@ -52,6 +52,13 @@ class Narrator {
   void Info(absl::string_view event, absl::string_view what,
             Fields fields = {});
 
+  // Switches to level debug, or back to the level of the start, but at most info.
+  void SetDebug(bool debug);
+  bool is_debug() const { return logger_.Tells(LogLevel::kDebug); }
+
+  // A debug line about an instance. `phase` is a literal.
+  void Phase(absl::string_view phase, const InstanceId& instance,
+             absl::string_view what);
   void Sent(const Envelope& envelope);
   void Delivered(const Delivery& delivery);
   // Once per node and kind: a liar must not fill the log. `status` counts all.
@@ -61,6 +68,7 @@ class Narrator {
   bool TellsPhase(absl::string_view phase) const;
 
   Logger logger_;
+  LogLevel usual_level_;
   LogPhases phases_;
   std::set<std::pair<NodeId, FaultKind>> proven_;
 };
