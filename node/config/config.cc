@@ -19,6 +19,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/bracha/production.h"
 #include "core/check.h"
 #include "core/command.h"
 #include "net/codec/sha256.h"
@@ -167,10 +168,8 @@ Config CoreConfig(const NodeConfig& config, const Digester* digester) {
       std::min(core.raft.heartbeat_interval, core.raft.election_timeout / 4);
   core.founding_wait = 3 * kSecond;
   core.raft.first_wait = core.raft.heartbeat_interval;
-  core.bracha.early = config.three_phases() ? bracha::Early::kFollows
-                                            : bracha::Early::kWhereMostDo;
-  core.bracha.scrub_interval = 10 * kSecond;
-  core.bracha.forget_interval = 10 * kSecond;
+  core.bracha = bracha::kProduction;
+  if (config.three_phases()) core.bracha.early = bracha::Early::kFollows;
   core.digester = digester;
   return core;
 }

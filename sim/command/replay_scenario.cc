@@ -116,6 +116,9 @@ void Run(const ReplayOptions& options, const Scenario& scenario,
                     violation.what == violation.Summary() ? ".\n" : "\n",
                     explanation);
   }
+  for (const std::string& warning : UnfiredActions(scenario, result.run)) {
+    absl::StrAppend(&output.err, "warning: ", warning, "\n");
+  }
   for (const std::string& missed : result.missed) {
     absl::StrAppend(&output.err, "missed: ", missed, "\n");
   }

@@ -48,7 +48,8 @@ RunResult RunWorld(const Plan& plan, Chooser* chooser,
           .excused = checkers.excused(),
           .gave_up = verdict.gave_up(),
           .checked = CheckedProperties(plan),
-          .known = verdict.known()};
+          .known = verdict.known(),
+          .fired = world.fired()};
 }
 
 }  // namespace

@@ -34,6 +34,7 @@ struct RunResult {
   PropertySet checked = {};
   // A violation of a known limit (checkers/claims.h). It does not fail the run.
   std::optional<Violation> known = {};
+  std::vector<bool> fired = {};  // See World::fired.
 };
 
 // "held" or "violated:Totality".

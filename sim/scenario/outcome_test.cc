@@ -47,5 +47,22 @@ TEST(OutcomeTest, WhatBeginsAsWasExpectedIsToldToItsEnd) {
   EXPECT_EQ(RunScenario(*scenario).missed, missed);
 }
 
+TEST(OutcomeTest, WithProductionSettingsAnActionThatAwaitsReadyNeverFires) {
+  for (const std::string line : {"", "production: true"}) {
+    const absl::StatusOr<Scenario> scenario = ParseScenario("fast", line + R"(
+        name: "fast"
+        nodes: 4
+        action { when: "100ms" put { node: "p0" key: "k" value: "v" } }
+        action { when: "p1 sent READY 0:1" crash { node: "p1" } }
+        expect {})");
+    ASSERT_TRUE(scenario.ok()) << scenario.status();
+    const std::vector<std::string> warnings =
+        UnfiredActions(*scenario, Simulate(*scenario));
+    ASSERT_EQ(warnings.size(), line.empty() ? 0u : 1u);
+    for (const std::string& warning : warnings)
+      EXPECT_TRUE(warning.starts_with("fast:5:")) << warning;
+  }
+}
+
 }  // namespace
 }  // namespace distdb::sim

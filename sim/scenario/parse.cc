@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/bracha/production.h"
 #include "core/config.h"
 #include "core/modes.h"
 #include "core/store/batch.h"
@@ -188,6 +189,14 @@ void ReadCluster(const Place& place, const scenario::Scenario& text,
   if (!reader.ok()) return;
   plan.config.nodes = text.nodes();
   ReadMode(place, text, reader);
+  if (text.production()) {
+    plan.config.bracha = bracha::kProduction;
+    if (reader.ok() && plan.config.mode != Mode::kBracha &&
+        plan.config.mode != Mode::kBroadcast)
+      reader.Fail(place.Error("production",
+                              "`production` has no effect in this mode: delete "
+                              "it, or use BRACHA or BROADCAST"));
+  }
   plan.config.bracha.quorum_policy =
       text.quorum_policy() == scenario::Scenario::N_MINUS_2F
           ? bracha::QuorumPolicy::kNMinus2F

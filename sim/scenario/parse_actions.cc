@@ -288,6 +288,9 @@ void ReadActions(const Place& place, const scenario::Scenario& text,
     const Text& action = text.action(i);
     ReadAction(place.Child("action", i), action, reader);
     if (!reader.ok()) return;
+    reader.scenario.action_places.resize(
+        reader.plan().actions.size(),
+        std::string(place.Error("action", i, "").message()));
     CheckByzantineRoles(place.Child("action", i), action, reader);
     if (action.has_lead() &&
         !CheckClaim(reader.plan().config.mode, Property::kChangesEnd).ok()) {

@@ -56,6 +56,25 @@ ScenarioResult RunScenario(const Scenario& scenario,
   return result;
 }
 
+std::vector<std::string> UnfiredActions(const Scenario& scenario,
+                                        const RunResult& run) {
+  std::vector<std::string> warnings;
+  if (run.violation.has_value()) return warnings;
+  for (size_t i = 0; i < scenario.action_places.size(); ++i) {
+    if (run.fired[i]) continue;
+    const std::string warning =
+        absl::StrCat(scenario.action_places[i], "this action never fired; ",
+                     scenario.plan.actions[i].when.after.has_value()
+                         ? "check with --transcript that its condition is met "
+                           "before `heal_at`"
+                         : "check that its time is before `heal_at`, and after "
+                           "any proposal that it quotes");
+    if (warnings.empty() || warnings.back() != warning)
+      warnings.push_back(warning);
+  }
+  return warnings;
+}
+
 std::optional<ViolationMark> LocateViolation(const Scenario& scenario) {
   ViolationLocator locator;
   Observer* const observers[] = {&locator};

@@ -33,6 +33,11 @@ RunResult Simulate(const Scenario& scenario,
 ScenarioResult RunScenario(const Scenario& scenario,
                            absl::Span<Observer* const> observers = {});
 
+// One warning for each action of the file that never fired, unless a violation ended the run early.
+// Requires a scenario as it was parsed.
+std::vector<std::string> UnfiredActions(const Scenario& scenario,
+                                        const RunResult& run);
+
 // The scenario's transcript, from what it is about to whether its expectations
 // came true: what golden files hold. Of the conversation what is in focus.
 std::string TellScenario(const Scenario& scenario, const Focus& focus = {});

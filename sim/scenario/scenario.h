@@ -74,6 +74,8 @@ struct Scenario {
   // The bug that is planted in core while it runs, or "".
   std::string mutant;
   Plan plan;
+  // For each action of the plan as it was parsed: "FILE:LINE:COLUMN: ".
+  std::vector<std::string> action_places;
   // Decides what the plan leaves to chance. Not set: nothing happens by chance.
   std::optional<uint64_t> seed;
   // What liars say, by the names of the file.

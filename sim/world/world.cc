@@ -315,12 +315,14 @@ void World::Perform(uint32_t action) {
       },
       [&](const Say& say) {
         std::optional<Message> message = script_.MessageOf(say);
+        fired_[action] = message.has_value();
         if (!message.has_value()) return;
         liars_.Say(say.liar, say.to,
                    traffic_.messages().Add(*std::move(message)));
       },
       [&](const Equivocate& equivocate) { liars_.HandleTurn(equivocate.liar); },
       [&](const Partition& partition) {
+        fired_[action] = !run_.healed || !partition.begins;
         if (run_.healed) return;
         if (partition.begins) {
           run_.Count(partition.one_way ? FaultName::kOneWayPartition
@@ -334,9 +336,11 @@ void World::Perform(uint32_t action) {
       },
       // All else befalls a node.
       [&](const auto& incident) {
+        fired_[action] = !run_.healed;
         if (!run_.healed) nodes_.Apply(incident);
       },
   };
+  fired_[action] = true;
   std::visit(perform, run_.plan.actions[action].body);
 }
 

@@ -95,6 +95,8 @@ class World {
   uint64_t events() const { return nodes_.steps(); }
   Time now() const { return run_.now(); }
   const FaultCounters& faults() const { return run_.faults; }
+  // By index in the plan: whether the action has been carried out.
+  const std::vector<bool>& fired() const { return fired_; }
   const DigestNames& digest_names() const { return run_.names; }
   const Digester& digester() const { return *run_.digester; }
   // Null while the node is down, and for liars.
@@ -170,6 +172,7 @@ class World {
   Traffic traffic_;
   Turns turns_;
   Script script_;
+  std::vector<bool> fired_ = std::vector<bool>(run_.plan.actions.size());
   Clients clients_;
   Probes probes_{&run_, &clients_, &nodes_};
   Ending ending_;
