@@ -27,7 +27,7 @@ WHOLE_NODE = 'node/sim/'
 
 # The wings of a folder, from the ground up: none includes from one that stands behind it here.
 WINGS = {
-    'core': ('store', 'etcd', 'apply', 'replica', 'membership'),
+    'core': ('store', 'etcd', 'apply', 'replica', 'membership', 'epoch'),
     'node': ('api', 'config', 'log', 'tell', 'backup', 'etcd', 'redis', 'members', 'status',
              'run', 'command', 'demo', 'sim'),
     'sim': ('choice', 'mutants', 'observe', 'plan', 'adversary', 'checkers', 'schedules', 'world',
@@ -63,7 +63,7 @@ READERS = {
 # include. What a release has published stays, so this interface must not grow by accident.
 PUBLIC_HEADERS = '.ci/public_headers.txt'
 # The virtual functions of Replicator and of its base, Streams, without the destructor.
-VIRTUAL_FUNCTIONS = {'core/replicator.h': 44, 'core/streams.h': 25}
+VIRTUAL_FUNCTIONS = {'core/replicator.h': 44, 'core/streams.h': 27}
 
 # The size to stay under, and the one at which the test fails.
 SIZE_WANTED = {'header': 200, 'source': 400, 'function': 70}

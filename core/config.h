@@ -134,6 +134,9 @@ struct Config {
   Duration founding_wait = 0;
   // Not owned; outlives the replica. Null: stored values are kept in memory.
   ValueLog* value_log = nullptr;
+  // In modes bracha and broadcast, after a membership change (epoch/README.md): every stream begins
+  // after this instance, and the store of the last epoch counts as written up to it.
+  Seq start;
 };
 
 constexpr uint32_t LatestEntryFormat(Mode mode) {
@@ -144,6 +147,12 @@ constexpr uint32_t LatestEntryFormat(Mode mode) {
 inline NodeSet MembersOf(const Config& config) {
   return config.members.empty() ? NodeSet::FirstN(config.nodes)
                                 : config.members;
+}
+
+// Whether it has no peer, and can get none in this epoch.
+inline bool IsAlone(const Config& config) {
+  return config.nodes == 1 ||
+         (config.start > Seq(0) && config.members.size() == 1);
 }
 
 // So many numbers there were as the cluster began.

@@ -146,9 +146,18 @@ struct LetLead {
   NodeId node;
 };
 
-using Event = std::variant<Tick, Receive, Request, Persisted, PersistFailed,
-                           Loaded, LoadFailed, PeerUp, PeerDown, RoundTrip,
-                           Transit, PeerClock, ChangeMembers, LetLead>;
+// In modes bracha and broadcast, while the operator ends the epoch (epoch/README.md). A sealed
+// replica proposes nothing, casts no new ECHO, and drops the messages of `ignored` peers. Either
+// way it then catches up on what would otherwise wait for the next write.
+struct SealEpoch {
+  bool is_sealed = false;
+  NodeSet ignored;
+};
+
+using Event =
+    std::variant<Tick, Receive, Request, Persisted, PersistFailed, Loaded,
+                 LoadFailed, PeerUp, PeerDown, RoundTrip, Transit, PeerClock,
+                 ChangeMembers, LetLead, SealEpoch>;
 
 }  // namespace distdb
 

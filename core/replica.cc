@@ -63,7 +63,7 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Create(
   }
   replica->values_.Recover(records);
   // Earlier versions kept what was deleted also where a node is alone.
-  if (config.nodes == 1) replica->store_.DropTombstones();
+  if (IsAlone(config)) replica->store_.DropTombstones();
   replica->NoteMembers();
   if (recovered != nullptr) {
     recovered->insert(recovered->end(), delivered.begin(), delivered.end());
@@ -93,7 +93,8 @@ Replica::Replica(const Config& config, const ModeRow& mode,
               .scrub_proof = FaultBudget(config) + 1,
               .absent_max =
                   mode.IsBestEffort() ? config.nodes - 1 : FaultBudget(config),
-              .spare_max = config.nodes - mode.nodes_needed(config.nodes)},
+              .spare_max = MembersOf(config).size() -
+                           mode.nodes_needed(MembersOf(config).size())},
           *replicator_, store_, clock_)),
       calls_(mode.clients == nullptr
                  ? nullptr
@@ -125,7 +126,7 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Resume(
   (*replica)->replicator_->Load(reader);
   (*replica)->Fields(reader);
   reader((*replica)->next_deadline_);
-  if (config.nodes == 1) (*replica)->store_.DropTombstones();
+  if (IsAlone(config)) (*replica)->store_.DropTombstones();
   if (!reader.ok() || reader.remaining() > 0) {
     return absl::DataLossError(absl::StrCat("malformed replica state at byte ",
                                             reader.offset(), " of ",
@@ -225,7 +226,8 @@ void Replica::Step(const Event& event, Effects& effects) {
       Overloaded{
           [&](const Tick&) { HandleTick(*tick, effects); },
           [&](const Receive& receive) {
-            if (values_.HandleMessage(receive, effects) ||
+            if (ignored_.Contains(receive.from) ||
+                values_.HandleMessage(receive, effects) ||
                 !MayHandle(receive, effects))
               return;
             has_mended = HandleMessage(receive, effects);
@@ -269,6 +271,11 @@ void Replica::Step(const Event& event, Effects& effects) {
           },
           [&](const LetLead& lead) {
             replicator.HandleLetLead(lead.node, effects);
+          },
+          [&](const SealEpoch& seal) {
+            writes_.set_sealed(seal.is_sealed);
+            ignored_ = seal.ignored;
+            replicator.Settle(effects);
           },
       },
       event);
@@ -383,6 +390,7 @@ bool Replica::MayHandle(const Receive& receive, Effects& effects) const {
       id.seq <= Watermark(id.origin)) {
     return true;
   }
+  if (writes_.is_sealed() || id.seq <= config_.start) return false;
   const Timestamp timestamp = TimestampOfBatch(message.payload.bytes());
   if (clock_.Accepts(timestamp)) return recovery_->Allows(id, timestamp);
   if (!IsPossible(timestamp)) {

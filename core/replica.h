@@ -164,6 +164,8 @@ class Replica {
   size_t SnapshotBytesMax() const;
   // How it gets what it lacks from its peers.
   const transfer::Transfer& transfer() const;
+  // Whether it has the store with which its epoch began (Config::start).
+  bool HasReachedStart() const { return recovery_->HasReachedStart(); }
   // What it does for peers that lack something.
   const transfer::Server& transfer_server() const;
   // How it finds out what it said before it lost its disk.
@@ -200,7 +202,8 @@ class Replica {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(clock_, evidence_, members_, list_, store_, marks_, time_, reads_,
-            writes_, expiry_, expiry_voter_, *recovery_, values_, apply_);
+            writes_, expiry_, expiry_voter_, *recovery_, values_, apply_,
+            ignored_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -253,6 +256,7 @@ class Replica {
   StateMarks marks_;    // Only with one order of all writes.
   Time next_deadline_;  // As the last step has told; at first: at once.
   NodeSet members_;
+  NodeSet ignored_;    // See SealEpoch.
   uint32_t list_ = 0;  // Of members, the last one that was noted.
   const std::unique_ptr<transfer::Recovery> recovery_;
   const std::unique_ptr<Calls> calls_;  // Null where the mode has none.

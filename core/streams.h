@@ -140,6 +140,11 @@ class Streams {
   // begin then say so, and so does a replicator that is built from one.
   virtual void SetDoubtful(bool) {}
   virtual bool IsDoubtful() const { return false; }
+  // Whether the last complete snapshot says so, or the one under way.
+  virtual bool IsLogDoubtful() const { return false; }
+  // No writes may come for a while. Begins a snapshot that is due, and asks peers for what they
+  // have beyond this node, unless retransmission brings that anyway.
+  virtual void Settle(Effects&) {}
 };
 
 }  // namespace distdb

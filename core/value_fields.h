@@ -175,6 +175,11 @@ void FieldsOf(Archive& archive, LetLead& lead) {
   archive(lead.node);
 }
 
+template <typename Archive>
+void FieldsOf(Archive& archive, SealEpoch& seal) {
+  archive(seal.is_sealed, seal.ignored);
+}
+
 // All but what is injected.
 template <typename Archive>
 void FieldsOf(Archive& archive, Config& config) {
@@ -193,7 +198,7 @@ void FieldsOf(Archive& archive, Config& config) {
           config.bracha.forget_interval, config.bracha.early,
           config.bracha.members_let_keys_expire, config.entry_format,
           config.cluster_id, config.starts_under_grants, config.joins_from,
-          config.founding_wait);
+          config.founding_wait, config.start);
 }
 
 }  // namespace distdb

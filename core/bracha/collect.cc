@@ -22,7 +22,7 @@ Seq Engine::DeliveredByEnough(NodeId origin) const {
   for (const NodeId peer : others_) {
     told.push_back(peers_[peer.value()].watermark(origin));
   }
-  const int enough = NodesNeeded(config_.nodes);
+  const int enough = NodesNeeded(quorums_.n);
   return Largest(std::move(told), enough);
 }
 

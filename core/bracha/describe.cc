@@ -39,7 +39,7 @@ void DescribeSlot(const InstanceId& id, const Slot& slot,
 
 std::string Engine::DescribeCluster(const Config& config) {
   const QuorumPolicy policy = config.bracha.quorum_policy;
-  const Quorums quorums = ComputeQuorums(config.nodes, policy);
+  const Quorums quorums = ComputeQuorums(MembersOf(config).size(), policy);
   return absl::StrCat("with ",
                       policy == QuorumPolicy::kSafe ? "safe" : "n - 2f",
                       " quorums: ECHO ", quorums.echo, ", READY ",

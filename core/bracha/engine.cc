@@ -13,9 +13,10 @@ namespace distdb::bracha {
 
 Engine::Engine(const Config& config, WellFormed well_formed)
     : config_(config),
-      quorums_(ComputeQuorums(config.nodes, config.bracha.quorum_policy)),
+      quorums_(ComputeQuorums(MembersOf(config).size(),
+                              config.bracha.quorum_policy)),
       well_formed_(well_formed),
-      others_(NodeSet::FirstN(config.nodes).Without(config.self)),
+      others_(MembersOf(config).Without(config.self)),
       retention_(RetentionOf(config)),
       streams_(config.nodes, Stream(config.window, &totals_)),
       peers_(config.nodes, Peer(config)),

@@ -121,6 +121,8 @@ class Engine final : public Replicator {
     snapshots_.SetDoubtful(is_doubtful);
   }
   bool IsDoubtful() const override { return snapshots_.is_doubtful(); }
+  bool IsLogDoubtful() const override { return snapshots_.IsLogDoubtful(); }
+  void Settle(Effects& effects) override { MaybeBeginSnapshot(effects); }
 
   void WriteNote(Payload note, Effects& effects) override {
     next_note_ = note;

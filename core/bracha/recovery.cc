@@ -147,7 +147,7 @@ absl::Status Engine::RecoverBase(absl::Span<const Record> records,
   const absl::StatusOr<SnapshotHeader> header =
       DecodeSnapshotHeader(records[begin], config_.nodes);
   if (!header.ok()) return header.status();
-  snapshots_.SetDoubtful(header->is_doubtful);
+  snapshots_.RecoverDoubtful(header->is_doubtful);
   next_note_ = note_ = header->note;
   std::map<InstanceId, KeptRecord> delivered =
       FindKept(records, begin, *header);

@@ -28,7 +28,7 @@ constexpr uint64_t kSeqsAheadMax = 65'536;
 Broadcast::Broadcast(const Config& config, WellFormed well_formed)
     : config_(config),
       well_formed_(well_formed),
-      others_(NodeSet::FirstN(config.nodes).Without(config.self)),
+      others_(MembersOf(config).Without(config.self)),
       retention_(bracha::RetentionOf(config)),
       streams_(config.nodes),
       peers_(config.nodes,
@@ -162,6 +162,19 @@ void Broadcast::HandleTooFar(NodeId from, const InstanceId& id,
   const bool is_asked = sync.pulled == StreamOf(id.origin).received + 1 &&
                         now_ - sync.pulled_at < config_.resend_interval;
   if (!is_asked) Pull(from, id.origin, effects);
+}
+
+void Broadcast::Settle(Effects& effects) {
+  MaybeBeginSnapshot(effects);
+  for (const NodeId peer : others_) {
+    if (!peers_[peer.value()].up) continue;
+    for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+      TellWatermark(peer, origin, effects);
+      const Seq told = peers_[peer.value()].watermarks[origin.value()];
+      if (told > StreamOf(origin).received)
+        HandleTooFar(peer, {config_.epoch, origin, told}, effects);
+    }
+  }
 }
 
 void Broadcast::HandleWatermark(NodeId from, const InstanceId& id,

@@ -95,6 +95,8 @@ class Broadcast final : public Replicator {
     snapshots_.SetDoubtful(is_doubtful);
   }
   bool IsDoubtful() const override { return snapshots_.is_doubtful(); }
+  bool IsLogDoubtful() const override { return snapshots_.IsLogDoubtful(); }
+  void Settle(Effects& effects) override;
   Seq NextOwn() const override { return next_own_; }
   Known KnownOf(NodeId node) const override;
   void Abstain(const std::vector<Seq>& votes) override;

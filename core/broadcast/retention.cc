@@ -125,7 +125,8 @@ absl::Status Broadcast::RecoverSnapshot(absl::Span<const Record> records) {
   const std::optional<SnapshotPlace> place = FindSnapshot(records);
   if (!place.has_value()) return absl::OkStatus();
   const absl::string_view header = records[place->begin].payload.bytes();
-  snapshots_.SetDoubtful(header.size() > streams_.size() * sizeof(uint64_t));
+  snapshots_.RecoverDoubtful(header.size() >
+                             streams_.size() * sizeof(uint64_t));
   ByteReader reader(header);
   for (Stream& stream : streams_) {
     stream.received = stream.watermark = Seq(reader.ReadU64());

@@ -45,6 +45,7 @@ Admission::Admission(const Config& config, size_t queued_bytes_max)
       window_(TargetLatency(config), config.waiting_bytes_max / 2) {}
 
 bool Admission::HasRoom(const Lane& lane, size_t bytes) const {
+  if (!pause_.ok()) return false;
   const bool is_urgent = &lane == &urgent_;
   const size_t window = is_urgent ? kUrgentWindowBytes : window_.bytes();
   const size_t used = lane.bytes_in_flight + (is_urgent ? 0 : timed_out_bytes_);
@@ -116,6 +117,7 @@ void Admission::Refuse(const WaitingWrite& write, const absl::Status& why) {
 }
 
 void Admission::Shed(Lane& lane, const WaitingWrite& write, Time now) {
+  if (!pause_.ok()) return Refuse(write, pause_);
   ++refusals_;
   lane.queue.Mark(write.connection);
   const bool is_stalled =

@@ -39,6 +39,8 @@ class Admission {
   void set_queued_bytes_max(size_t bytes) { queued_bytes_max_ = bytes; }
 
   void Add(Request write, const Sender& sender, Time now);
+  // While this is an error, no write is admitted, and those that wait too long get it.
+  void set_pause(const absl::Status& why) { pause_ = why; }
   // Refuses the write if it still waits.
   void Cancel(const WriteId& id);
   // Refuses the connection's waiting writes, if the first of them had arrived by that time.
@@ -117,6 +119,7 @@ class Admission {
   const NodeId self_;
   const Duration request_timeout_;
   size_t queued_bytes_max_;
+  absl::Status pause_;
   CongestionWindow window_;
   Lane ordinary_;
   Lane urgent_;

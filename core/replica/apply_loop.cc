@@ -240,9 +240,8 @@ Applied ApplyLoop::ApplyUnordered(const Delivery& delivery) {
   Store& store = uses_.store;
   const transfer::Doubts& doubts = uses_.recovery.transfer().doubts();
   if (doubts.empty()) {
-    return {.existed = uses_.config.nodes == 1
-                           ? store.ApplyAlone(instance, batch)
-                           : store.Apply(instance, batch)};
+    return {.existed = IsAlone(uses_.config) ? store.ApplyAlone(instance, batch)
+                                             : store.Apply(instance, batch)};
   }
   Applied applied;
   for (const MutationView& mutation : batch.mutations) {

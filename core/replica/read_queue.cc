@@ -39,6 +39,8 @@ void ReadQueue::Add(const Request& request, Dot at_least, bool stale,
     effects.replies.push_back(
         Answer(request.client, request.request, std::move(why)));
   };
+  // A token of an earlier epoch may name a node that has left.
+  if (at_least.seq > Seq(0) && at_least.seq <= config_.start) at_least = Dot();
   if (absl::Status status = Validate(request.command, at_least); !status.ok()) {
     return refuse(std::move(status));
   }
@@ -89,6 +91,7 @@ bool ReadQueue::HasApplied(Dot dot) const {
 
 // Whether the read could see less than this node has reported to have.
 bool ReadQueue::IsInDoubt(const Command& read) const {
+  if (!recovery_.HasReachedStart()) return true;
   const transfer::Doubts& doubts = recovery_.transfer().doubts();
   const bool is_all = recovery_.MayLackAll();
   if (const Get* get = std::get_if<Get>(&read)) {
@@ -189,7 +192,8 @@ absl::Status ReadQueue::TimeoutError(const Waiting& read) const {
     return absl::DeadlineExceededError(
         "the write that the token names did not reach this node in time");
   }
-  if (!recovery_.transfer().IsWhole() && IsInDoubt(read.command)) {
+  if (!recovery_.HasReachedStart() ||
+      (!recovery_.transfer().IsWhole() && IsInDoubt(read.command))) {
     return absl::DeadlineExceededError(
         "this node is still catching up by state transfer; retry, or use "
         "another node");

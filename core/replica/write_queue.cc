@@ -154,7 +154,13 @@ absl::Status WriteQueue::CheckRoom(Kind kind, size_t bytes,
         open_bytes_,
         " bytes of writes wait already: this node is overloaded; retry"));
   }
-  return replicator_.Admission();
+  return Admission();
+}
+
+absl::Status WriteQueue::Admission() const {
+  if (!is_sealed_) return replicator_.Admission();
+  return absl::UnavailableError(
+      "the membership is changing, so the write was not applied; retry");
 }
 
 BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
@@ -215,7 +221,7 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
 bool WriteQueue::ProposeRecovered(Effects& effects) {
   if (!recovery_.MayPropose()) return false;
   while (recovery_.HasSaid()) {
-    if (!replicator_.HasRoom() || !replicator_.Admission().ok()) return false;
+    if (!replicator_.HasRoom() || !Admission().ok()) return false;
     Payload payload = recovery_.NextSaid();
     if (!payload.has_value()) break;
     const InstanceId id = replicator_.Propose(payload, effects);
@@ -227,8 +233,7 @@ bool WriteQueue::ProposeRecovered(Effects& effects) {
 void WriteQueue::Propose(Effects& effects) {
   const bool may_propose = ProposeRecovered(effects);
   while (!open_.empty()) {
-    if (const absl::Status admission = replicator_.Admission();
-        !admission.ok()) {
+    if (const absl::Status admission = Admission(); !admission.ok()) {
       // Peers get a moment to report that there is room again.
       refuse_at_ = std::min(refuse_at_, time_.now() + config_.resend_interval);
       if (time_.now() < refuse_at_) return;

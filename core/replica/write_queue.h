@@ -58,6 +58,9 @@ class WriteQueue {
     return open_bytes_ + proposed_.size() * kWaitingBatchBytes +
            proposed_writes_ * kWaitingWriteBytes;
   }
+  // Meanwhile it refuses all writes that it has not proposed.
+  bool is_sealed() const { return is_sealed_; }
+  void set_sealed(bool is_sealed) { is_sealed_ = is_sealed; }
   bool is_flush_due() const { return is_flush_due_; }
   // No write times out earlier.
   Time timeout_at() const { return timeout_at_; }
@@ -87,8 +90,8 @@ class WriteQueue {
   void TimeOut(Effects& effects);
 
   void Fields(auto& archive) {
-    archive(open_, open_bytes_, proposed_, proposed_writes_, is_flush_due_,
-            timeout_at_, refuse_at_);
+    archive(is_sealed_, open_, open_bytes_, proposed_, proposed_writes_,
+            is_flush_due_, timeout_at_, refuse_at_);
   }
 
  private:
@@ -132,6 +135,7 @@ class WriteQueue {
   BatchBuilder* Admit(const Request& request, absl::Status validity, Kind kind,
                       size_t bytes, size_t mutations, Effects& effects);
   absl::Status CheckRoom(Kind kind, size_t bytes, size_t mutations) const;
+  absl::Status Admission() const;
   bool ProposeRecovered(Effects& effects);
   void Propose(Effects& effects);
   static void Fail(const Batch& batch, const absl::Status& why,
@@ -153,6 +157,7 @@ class WriteQueue {
   std::deque<Batch> proposed_;
   size_t proposed_writes_ = 0;
   bool is_flush_due_ = false;
+  bool is_sealed_ = false;
   Time timeout_at_ = kNever;
   DeadlineOrder order_;
   // The open batches are refused if the replicator admits nothing until then.

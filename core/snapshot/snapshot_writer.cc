@@ -52,6 +52,7 @@ void SnapshotWriter::Begin(Payload header, Effects& effects) {
   phase_ = Phase::kBegin;
   ++number_;
   own_at_ = Dot();
+  next_is_doubtful_ = is_doubtful_;
   pace_.Begin();
   AppendMark(RecordKind::kSnapshotBegin, std::move(header), effects);
 }
@@ -74,6 +75,7 @@ bool SnapshotWriter::NoteDurable(const Record& record) {
   if (record.kind != RecordKind::kSnapshotEnd) return false;
   phase_ = Phase::kIdle;
   begin_ = next_begin_;
+  last_is_doubtful_ = next_is_doubtful_;
   pace_.End();
   return true;
 }

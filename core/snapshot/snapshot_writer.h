@@ -80,6 +80,11 @@ class SnapshotWriter {
     is_doubtful_ = is_doubtful;
   }
   bool is_doubtful() const { return is_doubtful_; }
+  // For a start from a snapshot that says this.
+  void RecoverDoubtful(bool is_doubtful) {
+    is_doubtful_ = last_is_doubtful_ = is_doubtful;
+  }
+  bool IsLogDoubtful() const { return last_is_doubtful_ || next_is_doubtful_; }
   // Requires MayBegin(). `header` says what the mode must know of this moment.
   void Begin(Payload header, Effects& effects);
   // The one under way will have no end mark, and means nothing. Requires
@@ -131,7 +136,8 @@ class SnapshotWriter {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(phase_, number_, next_begin_, begin_, pending_, payload_bytes_,
-            Cursor{own_at_.origin}, own_at_.seq, pace_, is_doubtful_);
+            Cursor{own_at_.origin}, own_at_.seq, pace_, is_doubtful_,
+            last_is_doubtful_, next_is_doubtful_);
   }
 
  private:
@@ -165,6 +171,8 @@ class SnapshotWriter {
   Dot own_at_;
   SnapshotPace pace_;
   bool is_doubtful_ = false;
+  bool last_is_doubtful_ = false;  // The last complete snapshot,
+  bool next_is_doubtful_ = false;  // and the last one begun.
 };
 
 }  // namespace distdb

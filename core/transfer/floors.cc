@@ -99,8 +99,10 @@ Floor Floors::Whole(const Streams& streams) const {
 
 Floor Floors::Get(const Streams& streams) const {
   Floor whole = Whole(streams);
+  // Below the start, peers would count the store of the last epoch as newer than the floor.
+  for (Seq& seq : whole) seq = std::max(seq, config_.start);
   if (!try_.is_part) return whole;
-  Floor part(whole.size());
+  Floor part(whole.size(), config_.start);
   part[try_.stream] = whole[try_.stream];
   return part;
 }

@@ -62,7 +62,7 @@ class Floors {
       : config_(config),
         proof_(proof),
         is_best_effort_(config.mode == Mode::kBroadcast),
-        others_(NodeSet::FirstN(config.nodes).Without(config.self)) {}
+        others_(MembersOf(config).Without(config.self)) {}
 
   // As far as a correct peer is in each stream, or this node.
   Floor Told(const Streams& streams) const { return ToldBy(proof_, streams); }

@@ -32,7 +32,7 @@ Recovery::~Recovery() = default;
 
 void Recovery::Start(bool has_records) {
   DoubtWhatMayBeDecided();
-  if (config_.nodes > 1 && streams_.MaySkip()) {
+  if (!IsAlone(config_) && streams_.MaySkip()) {
     recall_.Start(ProcessNumber(config_.raft.process, !has_records),
                   /*has_written=*/streams_.NextOwn() > Seq(1));
   }

@@ -83,9 +83,14 @@ class Recovery {
   // Its mutations are in the store now.
   void Review(const BatchView& batch);
 
+  // All streams skip to Config::start at once (Floors::Get).
+  bool HasReachedStart() const {
+    return config_.start == Seq(0) ||
+           streams_.Watermark(config_.self) >= config_.start;
+  }
   // Whether the node may propose something, and whether that has to be what it once said.
   bool MayPropose() const {
-    return !transfer_.HasYetToBegin() && !recall_.Holds();
+    return HasReachedStart() && !transfer_.HasYetToBegin() && !recall_.Holds();
   }
   bool HasSaid() const { return recall_.HasSaid(); }
   Payload NextSaid() { return recall_.NextSaid(streams_); }

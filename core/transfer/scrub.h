@@ -51,7 +51,7 @@ class Scrub {
   Scrub(const Config& config, int proof)
       : config_(config),
         proof_(proof),
-        others_(NodeSet::FirstN(config.nodes).Without(config.self)),
+        others_(MembersOf(config).Without(config.self)),
         // Where replicas may differ, nobody can say who is right.
         deadline_(config.mode == Mode::kBracha &&
                           config.bracha.scrub_interval > 0

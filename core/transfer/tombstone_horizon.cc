@@ -19,14 +19,14 @@ namespace {
 constexpr int kEntries = 2'000;
 
 int HoldersNeeded(const Config& config) {
-  const bracha::Quorums quorums =
-      bracha::ComputeQuorums(config.nodes, config.bracha.quorum_policy);
+  const bracha::Quorums quorums = bracha::ComputeQuorums(
+      MembersOf(config).size(), config.bracha.quorum_policy);
   return quorums.n + quorums.f - quorums.echo + 1;
 }
 
 // A node that is alone forgets at once.
 bool IsOn(const Config& config) {
-  return config.mode == Mode::kBracha && config.nodes > 1 &&
+  return config.mode == Mode::kBracha && !IsAlone(config) &&
          config.bracha.transfers && config.bracha.forget_interval > 0;
 }
 
@@ -64,14 +64,14 @@ void TombstoneHorizon::HandleTick(Time now, Timestamp applied, bool is_whole,
       Tell(transfer.knows(), streams, effects);
     }
     Timestamp end = applied - 1;
-    for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+    for (const NodeId origin : MembersOf(config_)) {
       end = std::min(end, PromisedBy(origin, streams.Watermark(origin)));
     }
     if (end <= end_) return;
     end_ = end;
     snapshot_ = streams.SnapshotOf().number;
     next_ = "";
-    for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+    for (const NodeId origin : MembersOf(config_)) {
       Seq& forgot_at = forgot_at_[origin.value()];
       forgot_at = std::max(forgot_at,
                            LastBefore(end, origin, streams.Watermark(origin)));
@@ -105,7 +105,7 @@ void TombstoneHorizon::NoteCaughtUp(Timestamp applied, const Transfer& transfer,
 
 void TombstoneHorizon::Tell(NodeSet knows, Streams& streams, Effects& effects) {
   ReadKept(streams, kept_);
-  for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+  for (const NodeId origin : MembersOf(config_)) {
     MaybeReplace(origin, streams);
   }
   std::vector<Promise>& own = held_[config_.self.value()];
@@ -181,7 +181,7 @@ void TombstoneHorizon::MaybeReplace(NodeId origin, const Streams& streams) {
 
 NodeSet TombstoneHorizon::HeldUpBy(const Streams& streams) const {
   NodeSet nodes;
-  for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+  for (const NodeId origin : MembersOf(config_)) {
     const Timestamp promised = PromisedBy(origin, streams.Watermark(origin));
     if (promised < told_.front()) nodes.Insert(origin);
   }
@@ -195,7 +195,7 @@ void TombstoneHorizon::HandlePeerUp(NodeId peer) {
 std::vector<Promise> TombstoneHorizon::PromisesOf(NodeId origin,
                                                   Seq delivered) const {
   std::vector<Promise> promises;
-  for (const NodeId node : NodeSet::FirstN(config_.nodes)) {
+  for (const NodeId node : MembersOf(config_)) {
     const std::vector<Promise>& held =
         node == config_.self ? kept_ : held_[node.value()];
     if (held.empty()) continue;

@@ -74,6 +74,12 @@ void Transfer::NoteLag(Time now, const Streams& streams) {
   for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
     if (streams.Watermark(origin) > Seq(0)) return;
   }
+  // No stream brings the store of the last epoch, so there is nothing to wait for.
+  if (config_.start > Seq(0) && phase_ == Phase::kWatching) {
+    deadline_ = std::min(deadline_, now + config_.resend_interval);
+    has_seen_ = false;
+    looks_ = kLooksWithSlow;
+  }
   begun_ = floors_.Told(streams);
   if (HasReached(begun_, streams)) begun_.clear();
 }

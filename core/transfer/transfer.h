@@ -72,7 +72,7 @@ class Transfer {
       : config_(config),
         proof_(proof),
         is_best_effort_(config.mode == Mode::kBroadcast),
-        others_(NodeSet::FirstN(config.nodes).Without(config.self)),
+        others_(MembersOf(config).Without(config.self)),
         floors_(config, proof),
         seen_(static_cast<size_t>(config.nodes)),
         doubts_(proof, config.waiting_reads_bytes_max),

@@ -84,7 +84,7 @@ class VoteRecovery {
         proof_(proof),
         absent_max_(absent_max),
         spare_max_(spare_max),
-        others_(NodeSet::FirstN(config.nodes).Without(config.self)) {}
+        others_(MembersOf(config).Without(config.self)) {}
 
   // The answer to a COMPARE of `from`.
   static Recollection Remember(NodeId from, Seq first, Timestamp promised,

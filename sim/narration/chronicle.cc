@@ -170,6 +170,8 @@ void Chronicle::Describe(const Event& event, NodeId node,
   } else if (const auto* heir = std::get_if<LetLead>(&event)) {
     text = absl::StrCat("is asked to transfer leadership to ",
                         sim::Describe(heir->node));
+  } else if (const auto* seal = std::get_if<SealEpoch>(&event)) {
+    text = seal->is_sealed ? "is sealed" : "is not sealed";
   } else {
     text = "ticks";
   }

@@ -59,6 +59,7 @@ struct Happening {
     kPeerClock,
     kChangeMembers,
     kLetLead,
+    kSeal,
     // Not a step.
     kStart,
     kRestart,

@@ -186,6 +186,7 @@ class Diagram {
         return Note(happening, happening.text);
       case Kind::kChangeMembers:
       case Kind::kLetLead:
+      case Kind::kSeal:
       case Kind::kPersistFailed:
       case Kind::kLoadFailed:
       case Kind::kPause:

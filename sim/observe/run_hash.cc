@@ -175,6 +175,9 @@ void RunHash::AddOtherEvent(const Event& event) {
             AddBytes(ToPayload(change.next).bytes());
           },
           [&](const LetLead& lead) { Add(lead.node.value(), 0); },
+          [&](const SealEpoch& seal) {
+            Add(seal.is_sealed, seal.ignored.bits());
+          },
       },
       event);
 }
