@@ -227,14 +227,16 @@ std::vector<Subcommand> DataSubcommands() {
 // Those that administer a running cluster, and `version`.
 std::vector<Subcommand> AdminSubcommands() {
   return {
-      {"members", "[add | replace N | remove N]",
-       "Lists or changes the cluster's members (modes raft and ordered).",
-       MembersFlags(), 0, 2, RunMembers,
+      {"members", "[add | replace N | remove N | cancel]",
+       "Lists or changes the cluster's members.", MembersFlags(), 0, 2,
+       RunMembers,
        "distdb members\n"
        "  distdb members add --dir=cluster --host=10.0.0.5\n"
        "  distdb members replace 4 --dir=cluster      replaces a failed "
        "machine\n"
-       "  distdb members remove 4 --dir=cluster"},
+       "  distdb members remove 4 --dir=cluster\n"
+       "  distdb members cancel --dir=cluster         after a killed command "
+       "(bracha, broadcast)"},
       {"lead", "N", "Transfers leadership to node N (modes raft and ordered).",
        LeadFlags(), 1, 1, RunLead, "distdb lead 2 --dir=cluster"},
       {"grant", "[NAME]",

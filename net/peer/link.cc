@@ -344,7 +344,9 @@ std::optional<Link::Failure> Link::HandlePart(Part part) {
 }
 
 std::optional<Link::Failure> Link::HandleHandshake(const Handshake& theirs) {
-  const bool introduces = ours_.introduction || theirs.introduction;
+  spans_epochs_ = ours_.epoch != theirs.epoch;
+  const bool introduces =
+      ours_.introduction || theirs.introduction || spans_epochs_;
   // Set before the owner is told, as it may send at once.
   state_ = introduces ? State::kIntroducing : State::kUp;
   takes_parts_ = theirs.takes_parts;

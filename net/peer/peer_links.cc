@@ -481,6 +481,13 @@ bool Mesh::HaveChanged() const {
 }
 
 absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
+  if (link->spans_epochs() && options_.switch_records.has_value() &&
+      link->proven_peer().has_value() &&
+      theirs.cluster_id == options_.cluster_id) {
+    if (theirs.epoch < options_.epoch)
+      link->QueueRecords({*options_.switch_records});
+    return absl::OkStatus();
+  }
   const bool introducing = introductions_.Has(link);
   const absl::Status agreed =
       CheckHandshake(maker_.handshake(), theirs,
@@ -600,6 +607,7 @@ bool Mesh::OnRecords(Link* link, AddressRecords records) {
   DISTDB_CHECK(from.has_value(), "only who is known introduces itself");
   observer_->OnRecords(*from, std::move(records.records));
   UpdateRoutes();
+  if (link->spans_epochs()) return false;
   if (peer.has_value()) return true;
   // Who asked has its answer.
   if (introductions_.Has(link)) return false;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,9 @@ inline constexpr size_t kStrangersMax = 2 * kNodesMax;
 struct PeerLinksOptions {
   std::string cluster_id;
   Epoch epoch{1};
+  // If set, a member of another epoch is not refused. No link comes up with it, but the side in the
+  // later epoch sends these records, which tell the other how to get there.
+  std::optional<std::vector<std::string>> switch_records;
   NodeId self;
   // Where each node listens for its peers, by node id: an address or a name,
   // which is looked up each time it is dialled; with an empty host where

@@ -1,17 +1,10 @@
 #include "node/command/members_command.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <cstdint>
 #include <cstdio>
-#include <cstring>
-#include <fstream>
 #include <iterator>
 #include <map>
-#include <sstream>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -41,16 +34,14 @@
 #include "net/unique_fd.h"
 #include "node/command/command_line.h"
 #include "node/command/database_client.h"
+#include "node/command/epoch_command.h"
 #include "node/command/exit.h"
-#include "node/command/how_to_start.h"
 #include "node/command/look.h"
+#include "node/command/new_node.h"
 #include "node/command/operators_word.h"
 #include "node/command/sign_in.h"
-#include "node/config/client_tls.h"
-#include "node/config/client_users.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
-#include "node/config/key_file.h"
 #include "node/config/roster.h"
 #include "node/members/added_node.h"
 #include "node/members/cluster_directory.h"
@@ -124,17 +115,6 @@ void AskOthersToo(DatabaseClient& client, const membership::Listing& listing) {
         ParseEndpoint(member.location.client_address);
     if (address.ok() && member.IsUp()) client.AddNode(*address);
   }
-}
-
-// `what` is wrong, or only looks so. The operator may overrule it.
-absl::Status RefuseUnlessSure(const std::string& what) {
-  if (!absl::GetFlag(FLAGS_yes)) {
-    return absl::FailedPreconditionError(what +
-                                         "; or pass --yes to proceed anyway");
-  }
-  std::fprintf(stderr, "Warning: proceeding because of --yes, although %s.\n",
-               what.c_str());
-  return absl::OkStatus();
 }
 
 // What node `id` says of keys in `its`, and `asked` does not; empty: they agree.
@@ -241,83 +221,6 @@ absl::Status AskPastRefusals(DatabaseClient& client, ChangeCommand& command) {
   }
 }
 
-// Without a CA, clients that talk TLS know the nodes by their certificates in DIR/ca.pem.
-absl::Status TrustNode(const std::string& dir, uint32_t id) {
-  if (!std::ifstream(dir + "/ca.pem")) return absl::OkStatus();
-  const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
-  if (!config.ok()) return config.status();
-  if (config->has_issued_certificate() || config->has_client_certificate_file())
-    return absl::OkStatus();
-  const std::string path =
-      CredentialsPath(dir, ApplicationOf(dir, id)) + "/ca.pem";
-  if (!std::ifstream(path)) {
-    if (absl::Status status = WriteOpenFile(path, ""); !status.ok())
-      return status;
-  }
-  std::ifstream old(path);
-  std::stringstream trusted;
-  trusted << old.rdbuf();
-  const absl::StatusOr<std::string> certificate = CertificateFor(*config);
-  if (!certificate.ok()) return certificate.status();
-  // Only the last of a node's certificates is the same each time.
-  const std::string last =
-      certificate->substr(certificate->rfind("-----BEGIN"));
-  if (!absl::StrContains(trusted.str(), last)) {
-    std::ofstream file(path, std::ios::app);
-    file << *certificate << std::flush;
-    if (!file) return absl::UnavailableError("cannot write " + path);
-  }
-  std::fprintf(stderr,
-               "%s now includes the certificate of node %u; distribute it to "
-               "TLS clients.\n",
-               path.c_str(), id);
-  return absl::OkStatus();
-}
-
-// Users may have changed on the machines, and not in the folder. Then the new node would let in
-// who may enter no more, or everybody.
-absl::Status CheckUsers(const DatabaseClient& client, const std::string& dir,
-                        const NodeConfig& draft) {
-  DatabaseClient::Access access = client.access();
-  // An application's endpoints authenticate clients by their own users or certificates.
-  const bool has_own_clients =
-      !draft.application().empty() &&
-      (!draft.users().empty() || draft.client_certificate_required());
-  if (access.password.empty() || has_own_clients ||
-      UsersOf(draft).SignInSlowly(access.user, access.password) != nullptr) {
-    return absl::OkStatus();
-  }
-  // The new node gets the users of etcd's Auth API from the log.
-  absl::StatusOr<DatabaseClient> known = DatabaseClient::Connect(access);
-  if (known.ok() &&
-      ValueInStatus(known->Status().value_or(""), "auth_enabled") == "yes")
-    return absl::OkStatus();
-  // A node without users takes any password.
-  access.password.clear();
-  absl::StatusOr<DatabaseClient> stranger = DatabaseClient::Connect(access);
-  if (stranger.ok() && stranger->Members({}).ok()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "the configuration files in ", dir, " lack the user ", access.user,
-      " or its password. A new node inherits its users from these files; copy "
-      "the running nodes' files there"));
-}
-
-// Users or the operator's key may have changed since an interrupted command wrote `config`.
-absl::Status CheckUpToDate(const std::string& dir, const NodeConfig& config,
-                           const membership::Listing& listing) {
-  const absl::StatusOr<NodeConfig> like =
-      ConfigOfMember(dir, MembersIn(listing.OthersThan(config.node_id())));
-  if (!like.ok() ||
-      ((UsersOf(*like) == UsersOf(config) || !config.application().empty()) &&
-       like->admin_key() == config.admin_key())) {
-    return absl::OkStatus();
-  }
-  return RefuseUnlessSure(absl::StrCat(
-      ConfigPath(dir, config.node_id()),
-      " has different users or a different admin_key than ",
-      ConfigPath(dir, like->node_id()), "; copy them from that file"));
-}
-
 // A node that was removed tells the others so before it ends. The next command would ask it.
 void AwaitEnd(const DatabaseClient& client, const Listed& gone) {
   const absl::StatusOr<Endpoint> address =
@@ -342,80 +245,14 @@ absl::StatusOr<uint32_t> ReadNumber(const std::vector<std::string>& arguments,
   return id;
 }
 
-// Two of these commands would draw a key each for the same node.
-absl::StatusOr<UniqueFd> LockFolder(const std::string& dir) {
-  UniqueFd folder(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!folder.is_open()) {
-    return absl::NotFoundError(
-        absl::StrCat(dir, ": ", std::strerror(errno),
-                     "; --dir must be the directory that `distdb init` wrote"));
-  }
-  if (flock(folder.get(), LOCK_EX | LOCK_NB) == 0) return folder;
-  return absl::FailedPreconditionError(
-      absl::StrCat("another `distdb members` is adding a node in ", dir,
-                   "; wait for it, or stop it first"));
-}
-
-absl::StatusOr<Machine> Draft(const DatabaseClient& client,
-                              const std::string& dir, uint32_t id,
-                              const membership::Listing& listing) {
-  const bool had_draft = HasDraft(dir, id);
-  const bool replaces = listing.members.contains(id);
-  const absl::StatusOr<NodeConfig> draft = DraftNode(
-      dir, id, absl::GetFlag(FLAGS_host),
-      MembersIn(RelocateListing(dir, listing).OthersThan(id)),
-      replaces ? ApplicationOf(dir, id) : absl::GetFlag(FLAGS_for), replaces);
-  if (!draft.ok()) return draft.status();
-  if (absl::Status status = CheckUsers(client, dir, *draft); !status.ok()) {
-    if (!had_draft) DropDraft(dir, id);
-    return status;
-  }
-  Machine machine = RosterOf(*draft).at(NodeId(id - 1)).machine;
-  absl::StrAppend(&machine.place, " ", absl::ToUnixSeconds(absl::Now()));
-  return machine;
-}
-
-// Puts the files of a new node into place, and says how to start it.
-absl::Status Place(const std::string& dir, uint32_t id,
-                   const membership::Listing& listing) {
-  absl::Status status = PlaceNode(dir, id, listing.number);
-  if (status.ok()) status = TrustNode(dir, id);
-  if (!status.ok()) return status;
-  const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
-  if (!config.ok()) return config.status();
-  status = CheckUpToDate(dir, *config, listing);
-  if (!status.ok()) return status;
-  if (!config->application().empty() && !config->users().empty()) {
-    std::fprintf(stderr,
-                 "The new node's clients authenticate with %s/password. Do not "
-                 "share it with any voter.\n",
-                 CredentialsPath(dir, config->application()).c_str());
-  }
-  const Member& member = FindMember(*config, id);
-  const absl::StatusOr<Endpoint> place = ParseEndpoint(member.peer_address());
-  const bool is_here = !place.ok() || IsLoopback(place->host);
-  if (!member.client_address().empty()) {
-    std::fprintf(stderr, "Node %u will serve clients at %s.\n", id,
-                 member.client_address().c_str());
-  }
-  std::fprintf(stderr,
-               "Start node %u while this command waits. If you interrupt this "
-               "command, repeat it to resume.\n",
-               id);
-  std::printf("%s\n", (is_here ? HowToServe(dir, id, !place.ok())
-                               : HowToJoin(dir, id, place->host))
-                          .c_str());
-  std::fflush(stdout);
-  return absl::OkStatus();
-}
-
 // Keeps the directory's members.current current. A change does not depend on it, so a failure
 // is only reported, once.
 class DirectoryKeeper {
  public:
   explicit DirectoryKeeper(std::string dir)
       : dir_(std::move(dir)),
-        is_active_(!dir_.empty() && AnyConfigIn(dir_).ok()) {}
+        is_active_(!dir_.empty() && AnyConfigIn(dir_).ok() &&
+                   !IsLeaderlessByFiles(dir_)) {}
 
   // `listing` is confirmed, or of a mode whose nodes are trusted.
   void Record(const ClusterListing& listing) {
@@ -522,7 +359,7 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
         break;
       }
       case Step::kDraft:
-        command.HandleDraft(Draft(client, dir, id, listing));
+        command.HandleDraft(DraftNewNode(client, dir, id, listing));
         break;
       case Step::kRequest:
         // The node that was asked may be ignoring it.
@@ -536,7 +373,7 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
         command.HandleResult(absl::OkStatus());
         break;
       case Step::kPlace:
-        command.HandleResult(Place(dir, id, listing));
+        command.HandleResult(PlaceNewNode(dir, id, listing));
         break;
       case Step::kConfirm:
         // An operator who has not seen this repeats the command for the same node.
@@ -634,18 +471,12 @@ int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
 
 int ReplaceOrAdd(DatabaseClient& client, const std::string& dir, uint32_t id,
                  const ClusterListing& listing) {
-  const std::string host = absl::GetFlag(FLAGS_host);
   if (dir.empty()) {
     return Fail(
         kExitBadUsage,
         "--dir is missing; pass the directory that `distdb init` wrote");
   }
-  if (!host.empty() && !NamesMachine(host)) {
-    return Fail(kExitBadUsage,
-                absl::StrCat("--host: \"", host,
-                             "\" is not a valid IP address or host name"));
-  }
-  const absl::StatusOr<UniqueFd> lock = LockFolder(dir);
+  const absl::StatusOr<UniqueFd> lock = LockForNewNode(dir);
   if (!lock.ok()) return Fail(kExitBadUsage, lock.status());
   const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
   if (!config.ok()) return Fail(kExitBadUsage, config.status());
@@ -681,10 +512,11 @@ std::vector<absl::string_view> LeadFlags() { return WithConnectFlags({"dir"}); }
 int RunMembers(const std::vector<std::string>& arguments) {
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
   const std::string verb = arguments.empty() ? "" : arguments[0];
-  if (!verb.empty() && verb != "add" && verb != "replace" && verb != "remove") {
+  if (!verb.empty() && verb != "add" && verb != "replace" && verb != "remove" &&
+      verb != "cancel") {
     return Fail(kExitBadUsage,
                 absl::StrCat("members ", verb,
-                             " is unknown; use add, replace or remove; "
+                             " is unknown; use add, replace, remove or cancel; "
                              "`members` alone lists them"));
   }
   if (absl::GetFlag(FLAGS_observer) && verb != "add") {
@@ -712,6 +544,18 @@ int RunMembers(const std::vector<std::string>& arguments) {
     const absl::StatusOr<uint32_t> number = ReadNumber(arguments, 1);
     if (!number.ok()) return Fail(kExitBadUsage, number.status());
     id = *number;
+  }
+  if (verb == "cancel" && (arguments.size() > 1 || !IsLeaderlessByFiles(dir))) {
+    return Fail(kExitBadUsage,
+                "members cancel takes no node ID, and needs the --dir of a "
+                "cluster in mode bracha or broadcast; the other modes pause no "
+                "writes for a change");
+  }
+  if (IsLeaderlessByFiles(dir)) {
+    if (!absl::GetFlag(FLAGS_observer)) return RunEpochCommand(dir, verb, id);
+    return Fail(kExitBadUsage,
+                "--observer needs mode raft or ordered; in this mode every "
+                "member votes");
   }
   return WithCluster(
       id, [&](DatabaseClient& client, const ClusterListing& listing) -> int {

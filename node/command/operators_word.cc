@@ -40,27 +40,6 @@ bool HasKeysOfFiles(const Members& next, const NodeConfig& config,
   });
 }
 
-absl::StatusOr<PrivateKey> ReadAdminKey(const std::string& dir) {
-  if (dir.empty()) {
-    return absl::InvalidArgumentError(
-        "--dir is missing; in this mode, membership changes and leadership "
-        "transfers must be signed with the admin.pem in that directory");
-  }
-  absl::StatusOr<PrivateKey> key = ReadKeyFile(AdminKeyPath(dir));
-  if (absl::IsNotFound(key.status())) {
-    return absl::NotFoundError(
-        absl::StrCat(AdminKeyPath(dir),
-                     " is missing, and membership changes must be signed with "
-                     "that key; pass the --dir that contains it"));
-  }
-  if (absl::IsInvalidArgument(key.status())) {
-    // Another one would change nothing.
-    return absl::InvalidArgumentError(absl::StrCat(
-        AdminKeyPath(dir), " is corrupted; restore it from a backup"));
-  }
-  return key;
-}
-
 // A new machine gets its admin_key from the configuration of another node.
 absl::Status CheckTrusted(const std::string& dir, const Members& next,
                           const PrivateKey& key) {
@@ -84,6 +63,27 @@ absl::Status CheckTrusted(const std::string& dir, const Members& next,
 }
 
 }  // namespace
+
+absl::StatusOr<PrivateKey> ReadAdminKey(const std::string& dir) {
+  if (dir.empty()) {
+    return absl::InvalidArgumentError(
+        "--dir is missing; in this mode, membership changes and leadership "
+        "transfers must be signed with the admin.pem in that directory");
+  }
+  absl::StatusOr<PrivateKey> key = ReadKeyFile(AdminKeyPath(dir));
+  if (absl::IsNotFound(key.status())) {
+    return absl::NotFoundError(
+        absl::StrCat(AdminKeyPath(dir),
+                     " is missing, and membership changes must be signed with "
+                     "that key; pass the --dir that contains it"));
+  }
+  if (absl::IsInvalidArgument(key.status())) {
+    // Another one would change nothing.
+    return absl::InvalidArgumentError(absl::StrCat(
+        AdminKeyPath(dir), " is corrupted; restore it from a backup"));
+  }
+  return key;
+}
 
 bool WantsSignature(absl::string_view answer) {
   return absl::StartsWith(answer, kWantsSignature);

@@ -13,8 +13,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/membership/listing.h"
+#include "net/tls/keys.h"
 
 namespace distdb {
+
+absl::StatusOr<PrivateKey> ReadAdminKey(const std::string& dir);
 
 // What DISTDB.MEMBERS answers where it wants to have a list signed.
 bool WantsSignature(absl::string_view answer);

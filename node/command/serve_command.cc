@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -107,6 +108,25 @@ absl::StatusOr<Setup> LoadSetup(const std::string& path,
                *std::move(client_tls)};
 }
 
+absl::StatusOr<NodeOptions> LoadNodeOptions(const std::string& path) {
+  absl::StatusOr<Setup> setup = LoadSetup(path, nullptr);
+  if (!setup.ok()) return setup.status();
+  NodeOptions options{
+      .config = std::move(setup->config),
+      .confirmed_members = ConfirmedMembersBeside(path),
+      .keys = std::move(setup->credentials.keys),
+      .client_tls = std::move(setup->client_tls),
+      .client_tls_source = std::move(setup->credentials.client_tls_source)};
+  options.load_again =
+      [path,
+       running = options.config]() -> absl::StatusOr<NodeOptions::Credentials> {
+    absl::StatusOr<Setup> now = LoadSetup(path, &running);
+    if (!now.ok()) return now.status();
+    return std::move(now->credentials);
+  };
+  return options;
+}
+
 // A service has its key beside the configuration, whatever that says.
 void FindKeyOfService(const std::string& path) {
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(path);
@@ -175,8 +195,8 @@ int RunCheck(const std::vector<std::string>& arguments) {
   return kExitDone;
 }
 
-int Serve(std::function<Message(NodeId to, const Message&)> lie,
-          std::function<void(const Replica&, PeerLinks&)> each_turn) {
+int Serve(const std::function<Message(NodeId to, const Message&)>& lie,
+          const std::function<void(const Replica&, PeerLinks&)>& each_turn) {
   const absl::StatusOr<NarratorOptions> log = ReadLogFlags();
   if (!log.ok()) return Fail(kExitBadUsage, log.status());
   const std::string typed = absl::GetFlag(FLAGS_config);
@@ -186,30 +206,29 @@ int Serve(std::function<Message(NodeId to, const Message&)> lie,
                 "(`distdb init` generates one)");
   }
   const std::string path = ResolvePath(typed);
-  absl::StatusOr<Setup> setup = LoadSetup(path, nullptr);
-  if (!setup.ok()) return FailToBegin(setup.status());
-  NodeOptions options{
-      .config = std::move(setup->config),
-      .confirmed_members = ConfirmedMembersBeside(path),
-      .log = *log,
-      .keys = std::move(setup->credentials.keys),
-      .client_tls = std::move(setup->client_tls),
-      .client_tls_source = std::move(setup->credentials.client_tls_source),
-      .lie = std::move(lie),
-      .each_turn = std::move(each_turn)};
-  options.load_again =
-      [path,
-       running = options.config]() -> absl::StatusOr<NodeOptions::Credentials> {
-    absl::StatusOr<Setup> now = LoadSetup(path, &running);
-    if (!now.ok()) return now.status();
-    return std::move(now->credentials);
-  };
-  const std::string data_dir = options.config.data_dir();
   SetCheckHandler(&StartAgainIfMemoryRots);
-  const absl::StatusOr<std::unique_ptr<Node>> node =
-      Node::Create(std::move(options));
-  if (!node.ok()) return FailToBegin(node.status());
-  const absl::Status ended = (*node)->Run();
+  std::unique_ptr<Node> node;
+  std::string data_dir;
+  absl::Status ended;
+  std::optional<bool> was_debug;
+  // Each epoch has a Node of its own.
+  for (bool has_next = true; has_next;) {
+    absl::StatusOr<NodeOptions> options = LoadNodeOptions(path);
+    if (!options.ok()) return FailToBegin(options.status());
+    options->log = *log;
+    options->lie = lie;
+    options->each_turn = each_turn;
+    data_dir = options->config.data_dir();
+    node.reset();
+    absl::StatusOr<std::unique_ptr<Node>> created =
+        Node::Create(*std::move(options));
+    if (!created.ok()) return FailToBegin(created.status());
+    node = *std::move(created);
+    if (was_debug == !node->is_debug()) node->SetDebug(*was_debug);
+    ended = node->Run();
+    was_debug = node->is_debug();
+    has_next = node->HasEndedEpoch();
+  }
   if (absl::IsAborted(ended)) {
     absl::Status status = PutLogAside(data_dir);
     if (status.ok()) status = StartAgain();

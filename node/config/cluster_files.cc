@@ -159,7 +159,7 @@ absl::StatusOr<ClusterPlan> DrawPlan(ReplicationMode mode,
     if (!key.ok()) return key.status();
     plan.keys.push_back(*std::move(key));
   }
-  if (mode == ORDERED) {
+  if (mode != RAFT) {
     absl::StatusOr<PrivateKey> admin = PrivateKey::Generate();
     if (!admin.ok()) return admin.status();
     plan.admin = *std::move(admin);

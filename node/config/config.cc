@@ -203,8 +203,30 @@ bool MayMembersChange(const NodeConfig& config) {
           (config.mode() == ORDERED && config.has_admin_key()));
 }
 
+bool HasEpochs(const NodeConfig& config) {
+  return HasKeys(config) && config.has_admin_key() &&
+         (config.mode() == BRACHA || config.mode() == BROADCAST);
+}
+
+absl::Status WhyMembersStay(const NodeConfig& config) {
+  if (!HasKeys(config)) {
+    return absl::UnimplementedError(
+        "membership cannot change in a cluster without node keys; `distdb "
+        "init` generates them");
+  }
+  return absl::UnimplementedError(
+      "membership changes need an admin key: generate one with `distdb key "
+      "DIR/admin.pem`, set admin_key in each configuration file to what it "
+      "prints, and restart the nodes one at a time");
+}
+
 int NumbersOf(const NodeConfig& config) {
-  return MayMembersChange(config) ? kNodesMax : config.members_size();
+  if (MayMembersChange(config)) return kNodesMax;
+  if (!HasEpochs(config)) return config.members_size();
+  uint32_t highest = 0;
+  for (const Member& member : config.members())
+    highest = std::max(highest, member.id());
+  return static_cast<int>(std::min<uint32_t>(highest, kNodesMax));
 }
 
 NodeSet MembersOf(const NodeConfig& config) {

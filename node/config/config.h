@@ -54,6 +54,10 @@ bool HasKeys(const NodeConfig& config);
 // Whether members may come and go, as the log says (core/members.h): in modes with one log,
 // where they know each other by keys. Mode ordered has to know its operator, too.
 bool MayMembersChange(const NodeConfig& config);
+// Whether they change by epochs instead (core/epoch/README.md).
+bool HasEpochs(const NodeConfig& config);
+// The error for a change, if neither holds.
+absl::Status WhyMembersStay(const NodeConfig& config);
 
 // How many numbers there are for nodes: as many as members, or more where others may come.
 int NumbersOf(const NodeConfig& config);

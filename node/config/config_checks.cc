@@ -44,7 +44,11 @@ absl::Status ErrorAt(const std::string& file, TextFormat::ParseLocation place,
 // The members' ids are 1 … n, each once. Where some may have gone, others are missing.
 absl::Status CheckIds(const NodeConfig& config, const ConfigPlaces& places) {
   const int n = config.members_size();
-  const int numbers = NumbersOf(config);
+  const bool are_founders =
+      HasEpochs(config) &&
+      std::none_of(config.members().begin(), config.members().end(),
+                   [](const Member& each) { return each.joins(); });
+  const int numbers = are_founders ? n : NumbersOf(config);
   const std::string mend =
       absl::StrCat("number the members from 1 to ", numbers, ", each once");
   std::set<uint32_t> seen;

@@ -146,16 +146,31 @@ absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
   return known;
 }
 
+Members FoundersIn(const std::string& dir, uint64_t cluster_id) {
+  ConfigsByNode configs = ConfigsIn(dir, cluster_id);
+  std::erase_if(configs, [](const auto& each) {
+    return RosterOf(each.second).at(each.first).joins;
+  });
+  Members founders;
+  for (const auto& [node, entry] : MembersOfFiles(configs).roster) {
+    founders.voters.Insert(node);
+    founders.machines[node] = entry.machine;
+  }
+  return founders;
+}
+
 absl::Status RecordListing(const std::string& dir, uint64_t cluster_id,
-                           const membership::Listing& listing) {
+                           const membership::Listing& listing,
+                           const std::optional<epoch::Directive>& last_switch) {
   if (listing.number == 0 || listing.is_joining || listing.members.empty())
     return absl::OkStatus();
   const std::string path = ConfirmedMembersIn(dir);
   const absl::StatusOr<SavedRoster> record = ReadRoster(path, cluster_id);
   if (!record.ok() || listing.number < record->number) return record.status();
-  const absl::Status written = WriteRoster(
-      path, cluster_id,
-      {listing.number, RelocateListing(dir, listing).OthersThan(0)});
+  const absl::Status written =
+      WriteRoster(path, cluster_id,
+                  {listing.number, RelocateListing(dir, listing).OthersThan(0),
+                   last_switch});
   return written.ok() ? PutMembersIntoManifests(dir, path) : written;
 }
 

@@ -11,6 +11,7 @@
 #define DISTDB_NODE_MEMBERS_CLUSTER_DIRECTORY_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -36,10 +37,15 @@ membership::Listing RelocateListing(const std::string& dir,
 absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
                                                         uint64_t cluster_id);
 
+// Configuration 0, by the files that `init` wrote. It is empty if none of them is left.
+Members FoundersIn(const std::string& dir, uint64_t cluster_id);
+
 // Requires a listing that is to be believed. Does nothing if it shows no reconfiguration, or is
 // older than the record.
-absl::Status RecordListing(const std::string& dir, uint64_t cluster_id,
-                           const membership::Listing& listing);
+absl::Status RecordListing(
+    const std::string& dir, uint64_t cluster_id,
+    const membership::Listing& listing,
+    const std::optional<epoch::Directive>& last_switch = {});
 
 }  // namespace distdb
 

@@ -246,13 +246,12 @@ std::vector<std::string> WordsOf(const membership::ChangeRequest& request) {
 }
 
 std::string MembersText(const NodeConfig& config,
-                        const membership::MembersView& view) {
-  std::string text =
-      absl::StrCat("cluster=", absl::Hex(config.cluster_id(), absl::kZeroPad16),
-                   " list=", view.applied.number,
-                   config.has_admin_key() ? " admin_key=" : "",
-                   config.admin_key(), " change: ", ChangeUnderWay(view), "\n");
-  const membership::Listing listing = ListingOf(view);
+                        const membership::Listing& listing,
+                        absl::string_view change) {
+  std::string text = absl::StrCat(
+      "cluster=", absl::Hex(config.cluster_id(), absl::kZeroPad16),
+      " list=", listing.number, config.has_admin_key() ? " admin_key=" : "",
+      config.admin_key(), " change: ", change, "\n");
   for (const auto& [id, member] : listing.members) {
     const membership::Location& at = member.location;
     absl::StrAppend(&text, id, " ",
@@ -264,6 +263,13 @@ std::string MembersText(const NodeConfig& config,
                     " since=", FormatSince(at.since), " peer=", at.peer_address,
                     " key=", member.key, "\n");
   }
+  return text;
+}
+
+std::string MembersText(const NodeConfig& config,
+                        const membership::MembersView& view) {
+  const membership::Listing listing = ListingOf(view);
+  std::string text = MembersText(config, listing, ChangeUnderWay(view));
   if (view.applied.grants.has_value()) {
     absl::StrAppend(&text, kUnderGrants, "\n");
     for (const auto& [name, grant] : *view.applied.grants)

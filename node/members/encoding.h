@@ -8,6 +8,7 @@
 //   DISTDB.MEMBERS LEAD node
 //   DISTDB.MEMBERS GRANT name [nodes quota prefix…]   without these, it is removed
 //   DISTDB.MEMBERS SIGNED list signature
+//   DISTDB.MEMBERS EPOCH query                 in bracha and broadcast, instead of all changes
 //
 // MACHINE is four words: its public key, its addresses for peers and for clients, and the time in
 // seconds since 1970.
@@ -75,6 +76,10 @@ struct ClusterListing : membership::Listing {
 };
 std::string MembersText(const NodeConfig& config,
                         const membership::MembersView& view);
+// Its first line, and those of the members.
+std::string MembersText(const NodeConfig& config,
+                        const membership::Listing& listing,
+                        absl::string_view change);
 ClusterListing ReadListing(absl::string_view text);
 // `text`, a node's listing, with the addresses that `located` has for its members.
 std::string WithAddressesOf(const membership::Listing& located,

@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -43,6 +44,7 @@ namespace {
 constexpr absl::string_view kNumberComment = "configuration:";
 constexpr absl::string_view kCountComment = "member count:";
 constexpr absl::string_view kConfirmedComment = "confirmed by a command";
+constexpr absl::string_view kSwitchComment = "signed change: ";
 // The only comments of releases 02482f8 and c7bae6b, which recorded no number.
 constexpr absl::string_view kUnnumberedHeadings[] = {
     "who belongs to the cluster, for a start without a log.",
@@ -74,10 +76,8 @@ std::string MembersFileText(uint64_t cluster_id,
   return text;
 }
 
-absl::Status ReplaceMembersFile(const std::string& path,
-                                const std::string& text, bool is_durable) {
-  // Peers can cause calls, and a sync holds up the event loop.
-  if (TextIn(path) == text) return absl::OkStatus();
+absl::Status ReplaceFile(const std::string& path, const std::string& text,
+                         bool is_durable) {
   // A data directory is locked, but several commands may run in a cluster directory.
   const std::string draft = IsConfirmedMembers(path)
                                 ? absl::StrCat(path, ".new-", getpid())
@@ -96,6 +96,13 @@ absl::Status ReplaceMembersFile(const std::string& path,
   std::filesystem::remove(draft, error);
   return absl::UnavailableError(
       absl::StrCat("cannot write ", path, ": ", cause));
+}
+
+absl::Status ReplaceMembersFile(const std::string& path,
+                                const std::string& text, bool is_durable) {
+  // Peers can cause calls, and a sync holds up the event loop.
+  return TextIn(path) == text ? absl::OkStatus()
+                              : ReplaceFile(path, text, is_durable);
 }
 
 // Unlike protobuf's own parser, it logs no errors.
@@ -192,14 +199,20 @@ absl::Status WriteRoster(const std::string& path, uint64_t cluster_id,
   }
   return ReplaceMembersFile(
       path,
-      absl::StrCat("# The cluster's members. distdb writes this file, and also "
-                   "reads these comments.\n",
-                   "# ", kNumberComment, " ", saved.number, "\n# ",
-                   kCountComment, " ", saved.roster.size(), "\n",
-                   IsConfirmedMembers(path)
-                       ? absl::StrCat("# ", kConfirmedComment, "\n")
-                       : "",
-                   MembersFileText(cluster_id, MembersIn(saved.roster))),
+      absl::StrCat(
+          "# The cluster's members. distdb writes this file, and also "
+          "reads these comments.\n",
+          "# ", kNumberComment, " ", saved.number, "\n# ", kCountComment, " ",
+          saved.roster.size(), "\n",
+          IsConfirmedMembers(path) ? absl::StrCat("# ", kConfirmedComment, "\n")
+                                   : "",
+          saved.last_switch.has_value()
+              ? absl::StrCat(
+                    "# ", kSwitchComment,
+                    absl::BytesToHexString(epoch::Encode(*saved.last_switch)),
+                    "\n")
+              : "",
+          MembersFileText(cluster_id, MembersIn(saved.roster))),
       /*is_durable=*/true);
 }
 
@@ -242,7 +255,31 @@ absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
         path, absl::StrCat("was truncated or edited: it lists ", roster.size(),
                            " of ", *count, " members"));
   }
-  return SavedRoster{number.value_or(0), std::move(roster)};
+  SavedRoster saved{number.value_or(0), std::move(roster)};
+  for (absl::string_view comment : comments) {
+    if (!absl::ConsumePrefix(&comment, kSwitchComment)) continue;
+    saved.last_switch =
+        epoch::Decode<epoch::Directive>(absl::HexStringToBytes(comment));
+    if (epoch::NumberAfter(saved.last_switch) != saved.number)
+      return BadMembersFile(path, "is corrupted");
+  }
+  return saved;
+}
+
+absl::StatusOr<std::optional<epoch::Directive>> ReadLastSwitch(
+    const std::string& path, uint64_t cluster_id) {
+  const absl::StatusOr<SavedRoster> saved = ReadRoster(path, cluster_id);
+  if (!saved.ok()) return saved.status();
+  const std::optional<epoch::Directive>& last = saved->last_switch;
+  if (saved->roster.empty() ||
+      (last.has_value() && last->kind == epoch::Directive::Kind::kSwitch))
+    return last;
+  return BadMembersFile(path, "has lost its comment `# signed change: ...`");
+}
+
+absl::Status ReplaceFileDurably(const std::string& path,
+                                const std::string& bytes) {
+  return ReplaceFile(path, bytes, /*is_durable=*/true);
 }
 
 bool IsCopyOfNodesFile(const std::string& path) {

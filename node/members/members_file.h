@@ -7,16 +7,20 @@
 //
 // The configuration's number and the member count are in comments, because earlier releases reject
 // unknown fields. The count precedes the members, so a truncated file contradicts it.
+//
+// Modes bracha and broadcast use only members.current. A further comment holds its signed SWITCH.
 
 #ifndef DISTDB_NODE_MEMBERS_MEMBERS_FILE_H_
 #define DISTDB_NODE_MEMBERS_MEMBERS_FILE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/epoch/messages.h"
 #include "core/membership/roster.h"
 #include "node/config/config.pb.h"
 
@@ -32,6 +36,7 @@ struct SavedRoster {
   uint32_t number =
       0;  // Of the configuration; 0 in files of releases without it.
   membership::Roster roster;
+  std::optional<epoch::Directive> last_switch;
 
   friend bool operator==(const SavedRoster&, const SavedRoster&) = default;
 };
@@ -43,8 +48,14 @@ absl::Status WriteRoster(const std::string& path, uint64_t cluster_id,
 // Another cluster's members.current is an error. An error names the file and the remedy.
 absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
                                        uint64_t cluster_id);
+// That of a members.current in mode bracha or broadcast. Its signature is not checked.
+absl::StatusOr<std::optional<epoch::Directive>> ReadLastSwitch(
+    const std::string& path, uint64_t cluster_id);
 // Whether a members.current is a node's `members`, which does not say whether that node votes.
 bool IsCopyOfNodesFile(const std::string& path);
+
+absl::Status ReplaceFileDurably(const std::string& path,
+                                const std::string& bytes);
 
 // The path of one of the files in the node's data directory.
 std::string InDataDir(const NodeConfig& config, const std::string& name);

@@ -117,6 +117,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has a mean fsync latency above 100 ms"
+      - alert: DistdbWritesPaused
+        expr: distdb_writes_paused == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} takes no writes: run `distdb members cancel`"
       - alert: DistdbOverloaded
         expr: avg_over_time(distdb_overloaded[5m]) > 0.3
         for: 2m

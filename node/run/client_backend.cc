@@ -113,6 +113,12 @@ void ClientBackend::AppendValuesOf(const Command& command,
   }
 }
 
+void ClientBackend::RefuseQueuedWrites(const absl::Status& why) {
+  admission_.RefuseAll(why);
+  for (Reply& reply : admission_.TakeRefused())
+    refused_.push_back(std::move(reply));
+}
+
 void ClientBackend::RefuseQueuedWritesOf(const std::set<std::string>& users) {
   if (users.empty()) return;
   const size_t queued = admission_.queued_writes();
@@ -182,6 +188,8 @@ Time ClientBackend::NextDeadline() const {
 }
 
 void ClientBackend::AdmitWrites() {
+  if (members_.epochs() != nullptr)
+    admission_.set_pause(members_.epochs()->pause());
   const Time now = loop_.now();
   if (const size_t queued = admission_.queued_writes(); queued > 0) {
     // The writes in flight will make no room, and the clients should learn why.

@@ -62,6 +62,7 @@ class ClientBackend final : public Backend {
 
   // Like Execute, for a request that may have its own timeout.
   void Submit(Request asked, flow::Sender sender = {});
+  void RefuseQueuedWrites(const absl::Status& why);
   // These have lost rights since their writes were checked.
   void RefuseQueuedWritesOf(const std::set<std::string>& users);
   // Hands the replica the writes that are admitted, and have waited long enough for a batch.

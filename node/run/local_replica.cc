@@ -64,6 +64,7 @@ absl::Status LocalReplica::Lock() {
 absl::Status LocalReplica::Load(const Start& start) {
   DISTDB_CHECK(directory_ != nullptr, "it is locked, and loaded only once");
   Config core = CoreConfig(config_, &digester_);
+  if (start.in_epoch != nullptr) core = start.in_epoch(core);
   core.joins_from = start.joins_from;
   core.raft.process = static_cast<uint64_t>(ReadClocks().wall.value());
   if (start.keys != nullptr) {
@@ -117,7 +118,7 @@ absl::Status LocalReplica::Load(const Start& start) {
         absl::StrCat(opened->log->path(), ": ", replica.status().message()));
   }
   if (!settled.ok()) return settled;
-  RecordMemberCount(config_);
+  if (core.start == Seq(0)) RecordMemberCount(config_);
   driver_ = std::make_unique<Driver>(
       *std::move(replica), std::move(opened->log), ReadClocks, start.host);
   is_replaying_ = driver_->replica().IsApplying();

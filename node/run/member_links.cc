@@ -22,6 +22,7 @@
 #include "core/membership/roster.h"
 #include "core/modes.h"
 #include "core/replica.h"
+#include "core/replica/health.h"
 #include "core/replicator.h"
 #include "net/codec/frame.h"
 #include "net/discovery/address_record.h"
@@ -38,26 +39,6 @@ namespace distdb {
 namespace {
 
 constexpr Duration kFarewell = kSecond;
-
-absl::Status WhyMembersStay(const NodeConfig& config) {
-  if (config.mode() == RAFT) {
-    return absl::UnimplementedError(
-        "membership cannot change in a cluster without node keys; `distdb "
-        "init` generates them");
-  }
-  if (config.mode() == ORDERED) {
-    return absl::UnimplementedError(
-        "membership changes need an admin key: generate one with `distdb key "
-        "DIR/admin.pem`, set admin_key in each configuration file to what it "
-        "prints, and restart the nodes one at a time");
-  }
-  return absl::UnimplementedError(
-      "this mode has a fixed membership and no leader. `distdb nodes` lists "
-      "the members. A new machine can replace a dead one by using its key. For "
-      "other changes, back up this cluster and restore the backup into a new "
-      "one. Membership changes need a cluster created with `distdb init` and "
-      "--mode=ordered or --mode=raft");
-}
 
 }  // namespace
 
@@ -97,7 +78,28 @@ absl::Status MemberLinks::ReadFiles(const std::string& confirmed,
   }
   tracker_ = std::make_unique<membership::Tracker>(
       static_cast<Mode>(config_.mode()), self(), RosterOf(config_), kFarewell);
-  return status;
+  return HasEpochs(config_) && keys_ != nullptr ? OpenEpochs(confirmed)
+                                                : status;
+}
+
+absl::Status MemberLinks::OpenEpochs(const std::string& confirmed) {
+  epochs_ = std::make_unique<Epochs>(config_, &local_, &peers_, &narrator_);
+  absl::Status opened = epochs_->Open(keys_->key(), confirmed);
+  if (!opened.ok() || epochs_->members() == nullptr) return opened;
+  const Members& members = *epochs_->members();
+  if (!members.machines.contains(self()) ||
+      members.machines.at(self()).key != ToString(keys_->key().public_key())) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(config_.data_dir(),
+                     " belongs to a member with another key; empty it if this "
+                     "machine has just been added. Otherwise put the old key "
+                     "back, and use `distdb members replace` to change it"));
+  }
+  tracker_->Observe(members, members, loop_.now());
+  Update();
+  if (shared_memory_ != 0)
+    config_.set_memory_max(DefaultMemoryMax(config_, shared_memory_));
+  return status();
 }
 
 absl::Status MemberLinks::Start() {
@@ -206,11 +208,12 @@ void MemberLinks::NoteLinkUp(NodeId peer) {
   tracker_->NoteLinkUp(peer);
   NotePeersChanged();
   Announce(NodeSet::Of(peer));
+  if (epochs_ != nullptr) epochs_->NoteLinkUp(peer);
 }
 
 void MemberLinks::Announce(NodeSet to) {
   const membership::Announcement announcement = tracker_->Announce();
-  if (announcement.number == 0) return;
+  if (announcement.number == 0 || !may_change_) return;
   std::vector<std::string> records = WriteAnnouncement(announcement);
   // A Byzantine node may have drafted a location of any length. It comes last.
   for (std::string& record : records) {
@@ -221,6 +224,7 @@ void MemberLinks::Announce(NodeSet to) {
 
 bool MemberLinks::HandleRecords(NodeId from,
                                 const std::vector<std::string>& records) {
+  if (epochs_ != nullptr && epochs_->HandleRecords(records)) return true;
   const auto announcement = ReadAnnouncement(records);
   // An earlier release forwards an address record with its unknown fields, which a
   // Byzantine node can make read as an announcement.
@@ -234,7 +238,7 @@ bool MemberLinks::HandleRecords(NodeId from,
 }
 
 void MemberLinks::HandleRejection(NodeId peer) {
-  if (may_change_) tracker_->HandleRejection(peer);
+  if (may_change_ || epochs_ != nullptr) tracker_->HandleRejection(peer);
 }
 
 absl::Status MemberLinks::ReloadKeys(std::shared_ptr<const TlsContext> keys) {
@@ -245,6 +249,7 @@ absl::Status MemberLinks::ReloadKeys(std::shared_ptr<const TlsContext> keys) {
   absl::Status refused = tracker_->ReloadKeys(named);
   if (!refused.ok()) return refused;
   keys_ = std::move(keys);
+  if (epochs_ != nullptr) epochs_->SetKey(keys_->key());
   // A reconfiguration that is pending must close links. A reload alone does not.
   if (tracker_->relink_at() != kNever) {
     Relink();
@@ -267,6 +272,31 @@ membership::MembersView MemberLinks::View() const {
   return view;
 }
 
+absl::StatusOr<std::string> MemberLinks::HandleEpochCommand(
+    const std::vector<std::string>& words) {
+  if (words.size() == 2 && absl::EqualsIgnoreCase(words[0], "epoch"))
+    return epochs_->HandleQuery(words[1]);
+  if (!words.empty()) {
+    return absl::UnimplementedError(
+        "this mode has no grants, observers or upgrades, and its members "
+        "change only by `distdb members` with --dir");
+  }
+  using State = membership::Listed::State;
+  const Health health =
+      HealthOf(local_.replica(), peers_.links().Up().With(self()), loop_.now());
+  membership::Listing listing{.number = epochs_->participant().configuration()};
+  for (const auto& [node, entry] : tracker_->roster()) {
+    listing.members[node.value() + 1] = {
+        .key = entry.machine.key,
+        .location = Relocate(membership::LocationOf(entry.machine), node,
+                             entry.machine.key, configured_),
+        .state = health.lacking.Contains(node) ? State::kFilling
+                 : health.up.Contains(node)    ? State::kUp
+                                               : State::kDown};
+  }
+  return MembersText(config_, listing, epochs_->DescribeChange());
+}
+
 absl::StatusOr<std::string> MemberLinks::HandleCommand(
     const std::vector<std::string>& words) {
   if (local_.is_loading()) {
@@ -275,6 +305,10 @@ absl::StatusOr<std::string> MemberLinks::HandleCommand(
   const ModeRow& mode = RowOf(static_cast<Mode>(config_.mode()));
   const bool wants_lead =
       !words.empty() && absl::EqualsIgnoreCase(words[0], "lead");
+  if (wants_lead && !local_.replica().replicator().Leads().has_value())
+    return absl::UnimplementedError(
+        "this mode has no leader; only modes raft and ordered do");
+  if (epochs_ != nullptr) return HandleEpochCommand(words);
   if (!may_change_) return WhyMembersStay(config_);
   if (words.empty()) return MembersText(config_, View());
   if (mode.survives_liars && absl::EqualsIgnoreCase(words[0], "signed")) {

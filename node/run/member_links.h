@@ -19,6 +19,7 @@
 #include "net/event_loop.h"
 #include "net/tls/context.h"
 #include "node/config/config.h"
+#include "node/run/epochs.h"
 #include "node/run/local_replica.h"
 #include "node/run/peers.h"
 #include "node/tell/narrator.h"
@@ -40,6 +41,8 @@ class MemberLinks {
   uint32_t joins_from() const { return joins_from_; }
 
   const Peers::Keys& keys() const { return keys_; }
+  // Null unless HasEpochs.
+  Epochs* epochs() const { return epochs_.get(); }
   const membership::Tracker& tracker() const { return *tracker_; }
   // Whether this is an endpoint of `distdb init`, whose grant the voters have yet to commit.
   bool AwaitsFirstGrant() const;
@@ -73,6 +76,9 @@ class MemberLinks {
   void Announce(NodeSet to);
   // Submits the next of NodeConfig.first_configurations, until all are committed.
   void Bootstrap();
+  absl::Status OpenEpochs(const std::string& confirmed);
+  absl::StatusOr<std::string> HandleEpochCommand(
+      const std::vector<std::string>& words);
   NodeId self() const { return NodeId(config_.node_id() - 1); }
 
   NodeConfig& config_;
@@ -89,6 +95,7 @@ class MemberLinks {
   uint64_t shared_memory_ = 0;
   uint32_t joins_from_ = 0;
   std::unique_ptr<membership::Tracker> tracker_;
+  std::unique_ptr<Epochs> epochs_;
   absl::Status failure_;
 };
 

@@ -91,20 +91,27 @@ absl::Status Node::Start() {
   if (status.ok()) status = OpenHttp();
   if (!status.ok()) return status;
   Time tell_at;
-  status = local_.Load({.keys = members_.keys().get(),
-                        .joins_from = members_.joins_from(),
-                        .weak_quorum = &members_.tracker().weak_quorum(),
-                        .host = this,
-                        .meanwhile = [&] { TurnWhileLoading(tell_at); }});
+  LocalReplica::Start start{.keys = members_.keys().get(),
+                            .joins_from = members_.joins_from(),
+                            .weak_quorum = &members_.tracker().weak_quorum(),
+                            .host = this,
+                            .meanwhile = [&] { TurnWhileLoading(tell_at); }};
+  Epochs* const epochs = members_.epochs();
+  if (epochs != nullptr)
+    start.in_epoch = std::bind_front(&Epochs::ConfigOfEpoch, epochs);
+  status = local_.Load(start);
   if (!status.ok()) return status;
   tail_.NoteLogRead();
   key_events_.Reset(local_.replica().store());
   RefreshUsers();
   status = members_.Start();
   if (status.ok()) status = local_.BeginRecording();
+  if (status.ok() && epochs != nullptr) epochs->Start();
   // Not earlier: others would wait at the port for an answer.
   if (status.ok())
-    status = peers_.Open(local_.replica(), members_.keys(), own_, this);
+    status = peers_.Open(local_.replica(), members_.keys(), own_, this,
+                         epochs == nullptr ? std::vector<std::string>()
+                                           : epochs->SwitchRecords());
   if (!status.ok()) return status;
   if (http_ != nullptr) http_->LogAddress();
   if (backend_.MayTransact()) {
@@ -249,12 +256,14 @@ absl::Status Node::Run() {
     narrator_.Error("clients", warning);
   TellCertificate();
   WatchCertificates(options_.client_tls_source);
+  Epochs* const epochs = members_.epochs();
   while (status.ok() && !IsDrained()) {
     const Time deadline =
         std::min({local_.NextDeadline(), backend_.NextDeadline(),
                   peers_.NextDeadline(), members_.tracker().relink_at(),
                   DrainedBy(), HasKeyEvents() ? Time(0) : kNever,
-                  etcd_ == nullptr ? kNever : etcd_->NextDeadline()});
+                  etcd_ == nullptr ? kNever : etcd_->NextDeadline(),
+                  epochs == nullptr ? kNever : epochs->NextDeadline()});
     // What is due now is found by one comparison; kNever must not overflow.
     const Time now = EventLoop::ReadClock();
     loop_->RunOnce(deadline <= now ? 0 : deadline - now);
@@ -284,11 +293,19 @@ absl::Status Node::Run() {
     reporter_.NoteIteration(*loop_);
     if (!members_.status().ok()) {
       narrator_.Error("gone", members_.status().message());
-      local_.driver().AnswerWhoWaits();
-      clients_->Flush();
-      if (http_ != nullptr) http_->Flush();
-      local_.StopSyncing();
+      Abandon(
+          absl::UnavailableError("this node is no longer a member, so the "
+                                 "write was not applied; use another node"));
       return members_.status();
+    }
+    if (epochs != nullptr && status.ok() &&
+        !request_gate_.drains_since().has_value())
+      epochs->Turn(loop_->now());
+    if (HasEndedEpoch()) {
+      Abandon(
+          absl::UnavailableError("the membership has changed, so the write was "
+                                 "not applied; reconnect and retry"));
+      return status;
     }
   }
   if (local_.disk().hangs()) {
@@ -312,6 +329,15 @@ absl::Status Node::Run() {
   }
   narrator_.Info("closed", "closed");
   return absl::OkStatus();
+}
+
+void Node::Abandon(const absl::Status& why) {
+  backend_.RefuseQueuedWrites(why);
+  AnswerRefused();
+  local_.driver().AnswerWhoWaits();
+  clients_->Flush();
+  if (http_ != nullptr) http_->Flush();
+  local_.StopSyncing();
 }
 
 void Node::TellLeader() {
@@ -501,7 +527,8 @@ void Node::OnRecords(NodeId from, std::vector<std::string> records) {
 void Node::OnLinkReport(const LinkReport& report) {
   std::string what = report.what;
   if (report.problem == LinkProblem::kRefused && !local_.is_loading() &&
-      MayMembersChange(config_) && members_.tracker().IsJoining())
+      (MayMembersChange(config_) || HasEpochs(config_)) &&
+      members_.tracker().IsJoining())
     what += " (expected until the voters have added this node)";
   if (report.left_out > 0)
     absl::StrAppend(&what, " (and ", report.left_out,

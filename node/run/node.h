@@ -80,6 +80,13 @@ class Node : private PeerObserver, private DriverHost {
   // log can no longer be written: the process must end. Aborted: it holds something else than
   // most others, and is to start again without its log.
   absl::Status Run();
+  // Whether Run has returned OK because the epoch has ended. Another Node must then take over.
+  bool HasEndedEpoch() const {
+    return members_.epochs() != nullptr && members_.epochs()->HasEnded();
+  }
+  // The log level, which a signal may have raised.
+  bool is_debug() const { return narrator_.is_debug(); }
+  void SetDebug(bool debug) { narrator_.SetDebug(debug); }
 
  private:
   Node(NodeOptions options, std::unique_ptr<EventLoop> loop);
@@ -111,6 +118,8 @@ class Node : private PeerObserver, private DriverHost {
   // When it ends at the latest; kNever: it does not drain.
   Time DrainedBy() const;
   bool IsDrained() const;
+  // Answers all clients that wait, before this node stops without a drain.
+  void Abandon(const absl::Status& why);
   void AnswerRefused();
   void PublishKeyEvent(absl::string_view key, KeyEvent event);
   // Whether notifications of a large write can be sent now.

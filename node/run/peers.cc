@@ -11,12 +11,14 @@
 namespace distdb {
 
 absl::Status Peers::Open(const Replica& replica, const Keys& keys,
-                         OwnAddresses& own, PeerObserver* observer) {
+                         OwnAddresses& own, PeerObserver* observer,
+                         std::vector<std::string> switch_records) {
   absl::StatusOr<UniqueFd> listener = OpenPeerPort(config_, own);
   if (!listener.ok()) return listener.status();
   PeerLinksOptions options = PeerPortOptions(config_, replica);
   options.listener = *std::move(listener);
   options.tls = keys;
+  if (HasEpochs(config_)) options.switch_records = std::move(switch_records);
   absl::StatusOr<std::unique_ptr<PeerLinks>> links =
       PeerLinks::Create(std::move(options), &loop_, observer);
   if (!links.ok()) return links.status();

@@ -43,7 +43,8 @@ class Peers {
 
   // Listens and connects, and notes in `own` where. `replica` and `observer` outlive this object.
   absl::Status Open(const Replica& replica, const Keys& keys, OwnAddresses& own,
-                    PeerObserver* observer);
+                    PeerObserver* observer,
+                    std::vector<std::string> switch_records = {});
   bool is_open() const { return quorum_ != nullptr; }
   // Messages to `observers` may be held for `interval`.
   void SetPace(NodeSet voters, NodeSet observers, Duration interval);

@@ -23,9 +23,11 @@ PeerLinksOptions PeerPortOptions(const NodeConfig& config,
   PeerLinksOptions options;
   // With the mode: nodes in different ones would take each other for liars.
   options.cluster_id = PeersClusterId(config);
-  options.epoch = Epoch(config.epoch());
+  options.epoch = replica.config().epoch;
   options.self = NodeId(config.node_id() - 1);
   options.peers = ConfiguredPeers(config);
+  // Their numbers may have gaps.
+  if (replica.config().start > Seq(0)) options.members = MembersOf(config);
   if (MayMembersChange(config)) {
     options.members = MembersOf(config);
     options.have_members_changed = [&replica] {

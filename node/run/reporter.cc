@@ -178,6 +178,13 @@ NodeView Reporter::View() const {
     view.is_joining =
         !members_.tracker().is_leaving() && members_.tracker().IsJoining();
   }
+  if (const Epochs* const epochs = members_.epochs()) {
+    view.members_list = epochs->participant().configuration();
+    view.members_change = epochs->DescribeChange();
+    view.is_leaving = epochs->participant().IsRemoved();
+    view.is_joining = epochs->participant().IsJoining();
+    view.is_paused = epochs->participant().IsPaused() && !view.is_joining;
+  }
   if ((health.members & health.lacking).Contains(view.self))
     view.refusal = std::string(replica.replicator().Admission().message());
   AddMembers(health.lacking, now, view);

@@ -10,7 +10,14 @@ absl::Status RequestGate::CheckAny() const {
         "this node is shutting down, so the request was not applied; use "
         "another node");
   }
-  if (members_.tracker().is_leaving()) {
+  const Epochs* const epochs = members_.epochs();
+  if (epochs != nullptr && epochs->participant().IsJoining()) {
+    return absl::UnavailableError(
+        "this node is not a member yet, so the request was not applied; use "
+        "another node");
+  }
+  if (members_.tracker().is_leaving() ||
+      (epochs != nullptr && epochs->participant().IsRemoved())) {
     return absl::UnavailableError(
         "this node is no longer a member, so the request was not applied; use "
         "another node");

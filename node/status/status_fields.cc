@@ -302,6 +302,9 @@ constexpr StatusField kFields[] = {
        if (view.bottleneck.empty()) return std::nullopt;
        return view.bottleneck;
      }},
+    {"writes_paused", "1 while a membership change holds back all writes.",
+     [](View view) -> StatusValue { return uint64_t{view.is_paused}; },
+     InfoSection::kNone, Brief::kUnlessZero, "distdb_writes_paused"},
     {"writes_queued", "Writes that wait for admission.",
      [](View view) -> StatusValue { return view.writes_queued; },
      InfoSection::kNone, Brief::kUnlessZero, "distdb_writes_queued"},

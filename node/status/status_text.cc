@@ -201,6 +201,7 @@ std::string Headline(const NodeView& view) {
     return "this node is no longer a member, and is shutting down; use another "
            "node";
   }
+  if (view.is_paused) return view.members_change;
   if (view.is_joining) {
     const auto reached = absl::c_count_if(
         view.members, [](const auto& each) { return each.up && !each.self; });
@@ -588,7 +589,8 @@ absl::string_view RoleOf(const NodeView& view, const MemberView& member) {
 
 bool IsHealthy(const NodeView& view) {
   if (view.loading.has_value() || view.is_joining || view.is_leaving ||
-      view.is_half_restored || view.fails_reads || !view.refusal.empty())
+      view.is_paused || view.is_half_restored || view.fails_reads ||
+      !view.refusal.empty())
     return false;
   for (const MemberView& member : view.members) {
     if (!member.up && RoleOf(view, member) == "endpoint") return false;

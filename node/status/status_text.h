@@ -126,6 +126,7 @@ struct NodeView {
   // set in modes whose members stay.
   std::optional<uint32_t> members_list;
   std::string members_change;
+  bool is_paused = false;  // That change holds back writes.
   std::optional<Grants> grants;
   std::map<std::string, uint64_t> grants_used;  // In bytes, by name.
   bool awaits_grant = false;  // It neither votes nor has a grant.
