@@ -44,7 +44,10 @@ Coordinator::Coordinator(const ClusterInfo& cluster, Members founders,
       last_switch_(std::move(last_switch)),
       members_(std::move(founders)),
       ballot_(first) {
-  if (last_switch_.has_value()) members_ = last_switch_->transition->next;
+  if (!last_switch_.has_value()) return;
+  members_ = last_switch_->transition->next;
+  has_former_signature_ =
+      !IsAuthentic(*last_switch_, cluster_.id, *cluster_.admin);
 }
 
 NodeSet Coordinator::Up() const {
@@ -119,6 +122,10 @@ absl::Status Coordinator::CheckFeasible(const Members& next,
 void Coordinator::Change(const membership::ChangeRequest& request, Time now) {
   Members next = NextMembers(members_, request);
   absl::Status status = CheckFeasible(next, request.is_sure);
+  if (has_former_signature_)
+    status.Update(absl::FailedPreconditionError(
+        "the nodes do not confirm members.current; remove that file, and "
+        "repeat the command"));
   if (status.ok())
     status = membership::CheckSafeguards(
         cluster_.mode, request, {members_.voters, members_.voters, Up()});
@@ -193,6 +200,7 @@ void Coordinator::Finish(absl::Status result) {
 
 void Coordinator::Adopt(const Directive& last_switch) {
   last_switch_ = last_switch;
+  has_former_signature_ = false;
   members_ = last_switch.transition->next;
   responses_.clear();
   closing_keys_.clear();
@@ -218,24 +226,38 @@ void Coordinator::Tick(Time now) {
 std::string Coordinator::NextQuery(std::optional<NodeId> to) {
   Query query{.cluster_id = cluster_.id,
               .nonce = ballot_.nonce,
-              .sequence = ++sequence_,
-              .last_switch = last_switch_};
+              .sequence = ++sequence_};
+  if (!has_former_signature_) query.last_switch = last_switch_;
   if (attempt_.has_value()) attempt_->FillQuery(to, query);
   Sign(*cluster_.admin, query);
   return Encode(query);
 }
 
 bool Coordinator::IsConsistent(const Response& response) const {
-  const auto is_valid = [this](const std::optional<Directive>& directive) {
-    return !directive.has_value() ||
-           (directive->configuration == members_.number &&
-            IsAuthentic(*directive, cluster_.id, *cluster_.admin));
-  };
   return response.configuration == members_.number &&
          response.members == members_.voters &&
          response.watermarks.size() ==
-             static_cast<size_t>(std::bit_width(members_.voters.bits())) &&
-         is_valid(response.promised) && is_valid(response.accepted);
+             static_cast<size_t>(std::bit_width(members_.voters.bits()));
+}
+
+// That is no more than a Byzantine member can do, which may hide any directive.
+void Coordinator::DropIfInvalid(std::optional<Directive>& directive) const {
+  if (directive.has_value() &&
+      (directive->configuration != members_.number ||
+       !IsAuthentic(*directive, cluster_.id, *cluster_.admin)))
+    directive.reset();
+}
+
+// The directory's copy may be damaged, so a correct member must confirm it.
+void Coordinator::SignLastSwitchAgain() {
+  const NodeSet witnesses = Up().Where([this](NodeId node) {
+    const std::optional<Directive>& shown = responses_.at(node).last_switch;
+    return shown.has_value() && shown->transition == last_switch_->transition;
+  });
+  if (witnesses.size() <= RowOf(cluster_.mode).Liars(members_.voters.size()))
+    return;
+  Sign(*cluster_.admin, *last_switch_);
+  has_former_signature_ = false;
 }
 
 std::optional<NodeId> Coordinator::HandleResponse(absl::string_view bytes) {
@@ -259,11 +281,14 @@ std::optional<NodeId> Coordinator::HandleResponse(absl::string_view bytes) {
                               ? responses_.at(from).sequence
                               : surveyed_after_;
   if (response->sequence <= newest || !IsConsistent(*response)) return from;
+  DropIfInvalid(response->promised);
+  DropIfInvalid(response->accepted);
   if (response->promised.has_value())
     ballot_.number =
         std::max(ballot_.number, response->promised->ballot.number);
   if (attempt_.has_value()) attempt_->HandleResponse(from, *response);
   responses_[from] = *std::move(response);
+  if (has_former_signature_) SignLastSwitchAgain();
   return from;
 }
 

@@ -37,7 +37,7 @@ class Coordinator {
   Coordinator(const ClusterInfo& cluster, Members founders,
               std::optional<Directive> last_switch, Ballot first);
 
-  // The latest that any node has proven. The driver records a new SWITCH before the next query.
+  // The latest that any node has proven. The driver records any change before the next query.
   const std::optional<Directive>& last_switch() const { return last_switch_; }
   const Members& members() const { return members_; }
 
@@ -77,6 +77,8 @@ class Coordinator {
 
   void Adopt(const Directive& last_switch);
   bool IsConsistent(const Response& response) const;
+  void DropIfInvalid(std::optional<Directive>& directive) const;
+  void SignLastSwitchAgain();
   NodeSet Down() const {
     return NodeSet(members_.voters.bits() & ~Up().bits());
   }
@@ -89,6 +91,8 @@ class Coordinator {
 
   const ClusterInfo cluster_;
   std::optional<Directive> last_switch_;
+  bool has_former_signature_ =
+      false;  // The admin key has been rotated since last_switch_.
   Members members_;
   Ballot ballot_;  // It has the highest number seen.
   uint64_t sequence_ = 0;

@@ -60,13 +60,25 @@ bool Participant::IsNews(const Directive& directive) const {
   if (IsJoining() || state_.next.has_value() ||
       directive.configuration != configuration())
     return false;
-  return !state_.promised.has_value() ||
-         directive.rank() > state_.promised->rank();
+  if (!state_.promised.has_value() ||
+      directive.rank() > state_.promised->rank())
+    return true;
+  // The ballots of a former admin key, which may have been stolen, bind nobody.
+  return directive != *state_.promised && !IsSigned(*state_.promised);
 }
 
 absl::Status Participant::Obey(const Directive& directive) {
+  // After a rotation of the admin key, the command signs the last SWITCH again.
+  if (directive.kind == Directive::Kind::kSwitch &&
+      directive.configuration + 1 == configuration() &&
+      state_.entered.has_value() && directive != *state_.entered &&
+      !IsSigned(*state_.entered) && IsSigned(directive)) {
+    DurableState renewed = state_;
+    renewed.entered = directive;
+    return Commit(std::move(renewed));
+  }
   if (!IsNews(directive)) return absl::OkStatus();
-  if (!IsAuthentic(directive, identity_.cluster_id, *identity_.signer))
+  if (!IsSigned(directive))
     return absl::PermissionDeniedError(
         "the membership change is not signed with this node's admin_key");
   DurableState next = state_;

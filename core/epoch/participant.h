@@ -97,6 +97,9 @@ class Participant {
 
   absl::Status Commit(DurableState state);
   bool IsNamedBy(const Directive& last_switch) const;
+  bool IsSigned(const Directive& directive) const {
+    return IsAuthentic(directive, identity_.cluster_id, *identity_.signer);
+  }
   bool IsNews(const Directive& directive) const;
   bool IsSealedBy(const Ballot& ballot) const;
   bool HasReached(const std::vector<Seq>& cut) const;

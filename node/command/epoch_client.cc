@@ -62,13 +62,6 @@ absl::StatusOr<std::unique_ptr<EpochClient>> EpochClient::Open(
   if (!last_switch.ok()) return last_switch.status();
   std::unique_ptr<EpochClient> self(
       new EpochClient(client, dir, *config, *admin));
-  if (last_switch->has_value() &&
-      !IsAuthentic(**last_switch, config->cluster_id(), self->admin_)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        ConfirmedMembersIn(dir), " is not signed with ", AdminKeyPath(dir),
-        "; restore that key, or remove the file and run `distdb members "
-        "--dir=DIR`"));
-  }
   absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
   self->loop_ = *std::move(loop);
@@ -84,7 +77,7 @@ absl::StatusOr<std::unique_ptr<EpochClient>> EpochClient::Open(
       FoundersIn(dir, config->cluster_id()), *last_switch,
       epoch::Ballot{static_cast<uint64_t>(absl::ToUnixMillis(absl::Now())),
                     uint64_t{random()} << 32 | random()});
-  self->recorded_ = epoch::NumberAfter(*last_switch);
+  self->recorded_ = *last_switch;
   // These may be forwarded ports.
   if (!absl::GetFlag(FLAGS_addr).empty() ||
       self->coordinator_->members().voters.empty()) {
@@ -177,9 +170,8 @@ void EpochClient::EndCall(Contact& contact, Duration interval) {
 }
 
 void EpochClient::RecordSwitch() {
-  if (std::exchange(recorded_, coordinator_->members().number) ==
-      coordinator_->members().number)
-    return;
+  if (recorded_ == coordinator_->last_switch()) return;
+  recorded_ = coordinator_->last_switch();
   const membership::Listing listing = Listing();
   const absl::Status status = RecordListing(dir_, config_.cluster_id(), listing,
                                             coordinator_->last_switch());

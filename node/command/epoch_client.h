@@ -76,7 +76,7 @@ class EpochClient {
   std::unique_ptr<EventLoop> loop_;
   std::unique_ptr<SignalWatch> signals_;
   std::optional<epoch::Coordinator> coordinator_;
-  uint32_t recorded_ = 0;
+  std::optional<epoch::Directive> recorded_;
   std::map<std::string, Contact> contacts_;  // By address.
 };
 

@@ -270,11 +270,20 @@ absl::StatusOr<std::optional<epoch::Directive>> ReadLastSwitch(
     const std::string& path, uint64_t cluster_id) {
   const absl::StatusOr<SavedRoster> saved = ReadRoster(path, cluster_id);
   if (!saved.ok()) return saved.status();
+  if (saved->roster.empty()) return std::nullopt;
   const std::optional<epoch::Directive>& last = saved->last_switch;
-  if (saved->roster.empty() ||
-      (last.has_value() && last->kind == epoch::Directive::Kind::kSwitch))
-    return last;
-  return BadMembersFile(path, "has lost its comment `# signed change: ...`");
+  if (!last.has_value())
+    return BadMembersFile(path, "has lost its comment `# signed change: ...`");
+  const auto is_same = [](const auto& machine, const auto& entry) {
+    return machine.first == entry.first &&
+           machine.second.key == entry.second.machine.key;
+  };
+  if (last->kind != epoch::Directive::Kind::kSwitch ||
+      !last->transition.has_value() ||
+      last->transition->next.voters != NodesOf(saved->roster) ||
+      !absl::c_equal(last->transition->next.machines, saved->roster, is_same))
+    return BadMembersFile(path, "is corrupted");
+  return last;
 }
 
 absl::Status ReplaceFileDurably(const std::string& path,
