@@ -49,7 +49,7 @@ void Notice(const std::string& what) {
 }
 
 void Introduce(const LocalCluster& cluster) {
-  for (int id = 1; id <= cluster.nodes(); ++id) {
+  for (const int id : cluster.Members()) {
     const Endpoint& endpoint = cluster.endpoint(id);
     const std::string& http = cluster.http_address(id);
     const bool serves = id >= cluster.FirstServer();
@@ -128,8 +128,9 @@ bool AsksForAnother(const LocalCluster& cluster) {
 
 int RunCluster(LocalCluster& cluster) {
   Notice(absl::StrCat(
-      cluster.existing() ? "Restarting the " : "Starting ", cluster.nodes(),
-      " nodes (", absl::AsciiStrToLower(ReplicationMode_Name(cluster.mode())),
+      cluster.existing() ? "Restarting the " : "Starting ",
+      cluster.Members().size(), " nodes (",
+      absl::AsciiStrToLower(ReplicationMode_Name(cluster.mode())),
       cluster.existing() ? ") that are in " : ") with their files in ",
       cluster.dir(), " …"));
   if (AsksForAnother(cluster)) {

@@ -127,6 +127,24 @@ TEST(DemoTest, ANodeThatRestartsHasWhatItMissed) {
                                   "3 of 4 nodes up; 0 more may fail (f = 1)"));
 }
 
+TEST(DemoTest, AddsAndRemovesNodesAndRestartsWithThoseMembers) {
+  const TempDir dir;
+  const std::vector<std::string> words = {"demo", "--base_port=0",
+                                          "--dir=" + dir.path() + "/c"};
+  const Finished demo =
+      RunDistdb(words, "put a 1\nadd\nremove 1\nput b 2\nget a\n");
+  EXPECT_EQ(demo.exit, kDone) << demo.err;
+  EXPECT_THAT(
+      demo.out,
+      HasSubstr("nodes 1, 2, 3, 4 and 5; f = 1, with safe quorums: ECHO 4"));
+  EXPECT_THAT(
+      demo.out,
+      HasSubstr("nodes 2, 3, 4 and 5; f = 1, with safe quorums: ECHO 3"));
+  const Finished again = RunDistdb(words, "wipe 5\nget a\nget b\nkill 1\n");
+  EXPECT_THAT(again.out, HasSubstr("\n1\n2\n"));
+  EXPECT_THAT(again.err, HasSubstr("node 1 was removed"));
+}
+
 TEST(DemoTest, WipesNoDiskThatTheOthersCouldNotFill) {
   const Finished demo =
       RunDistdb({"demo", "--base_port=0"},

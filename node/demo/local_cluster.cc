@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -23,6 +24,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "core/modes.h"
 #include "core/types.h"
 #include "net/event_loop.h"
@@ -34,12 +37,16 @@
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/config.pb.h"
+#include "node/config/roster.h"
 #include "node/demo/port_reservation.h"
+#include "node/members/added_node.h"
+#include "node/members/cluster_directory.h"
 
 namespace distdb {
 namespace {
 
 constexpr Duration kWaitMax = 30 * kSecond;
+constexpr Duration kChangeMax = 300 * kSecond;
 constexpr Duration kEndMax = 5 * kSecond;
 constexpr Duration kAskInterval = 5 * kMillisecond;
 
@@ -61,7 +68,7 @@ absl::StatusOr<PortReservation> ReservePort(uint16_t port) {
 }
 
 // At `port`, or at any that is free: a demo needs no certain one for this.
-absl::StatusOr<PortReservation> ReserveHttpPort(uint16_t port) {
+absl::StatusOr<PortReservation> ReserveThatOrAnyPort(uint16_t port) {
   absl::StatusOr<PortReservation> reserved = PortReservation::Reserve(port);
   if (!absl::IsAlreadyExists(reserved.status())) return reserved;
   return PortReservation::Reserve(0);
@@ -138,7 +145,7 @@ absl::Status LocalCluster::PlanNew(const LocalClusterOptions& options) {
             ? 0
             : options.base_port + kHttpPortOffset + static_cast<int>(i);
     absl::StatusOr<PortReservation> reserved =
-        ReserveHttpPort(static_cast<uint16_t>(port));
+        ReserveThatOrAnyPort(static_cast<uint16_t>(port));
     if (!reserved.ok()) return reserved.status();
     all_ports[i].http = reserved->port();
     http_addresses_[i] = ToString(Endpoint{"127.0.0.1", reserved->port()});
@@ -155,8 +162,20 @@ absl::Status LocalCluster::PlanNew(const LocalClusterOptions& options) {
   return WriteClusterFiles(*plan, dir_);
 }
 
+absl::StatusOr<NodeConfig> LocalCluster::CurrentConfig() const {
+  absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir_, 1));
+  if (!config.ok() || !HasEpochs(*config)) return config;
+  const absl::StatusOr<SavedRoster> saved =
+      ReadConfirmedMembers(dir_, config->cluster_id());
+  if (!saved.ok()) return saved.status();
+  const std::vector<Member> members = MembersIn(saved->roster);
+  if (!members.empty())
+    config->mutable_members()->Assign(members.begin(), members.end());
+  return config;
+}
+
 absl::Status LocalCluster::UseExisting() {
-  const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir_, 1));
+  const absl::StatusOr<NodeConfig> config = CurrentConfig();
   if (!config.ok()) return config.status();
   if (ServesTls(*config) || config->users_size() > 0) {
     return absl::FailedPreconditionError(
@@ -165,11 +184,15 @@ absl::Status LocalCluster::UseExisting() {
                      "demo does not support; pass another --dir, or start the "
                      "nodes manually with `distdb serve`"));
   }
-  voters_ = config->members_size();
+  voters_ = HasEpochs(*config) ? NumbersOf(*config) : config->members_size();
   // All but the last of these add an endpoint, which only its own file names.
   for (int id = 1;
        id <= voters_ + std::max(config->first_configurations_size() - 1, 0);
        ++id) {
+    if (id <= voters_ && FindMemberOrNull(*config, id) == nullptr) {
+      endpoints_.emplace_back();
+      continue;
+    }
     const absl::StatusOr<NodeConfig> its =
         id <= voters_ ? config : LoadNodeConfig(ConfigPath(dir_, id));
     if (!its.ok()) return its.status();
@@ -230,6 +253,14 @@ pid_t LocalCluster::Pid(int id) {
   return child.has_value() ? child->pid() : 0;
 }
 
+std::vector<int> LocalCluster::Members() const {
+  std::vector<int> members;
+  for (int id = 1; id <= nodes(); ++id) {
+    if (endpoint(id).port != 0) members.push_back(id);
+  }
+  return members;
+}
+
 std::vector<int> LocalCluster::Running() {
   std::vector<int> running;
   for (int id = 1; id <= nodes(); ++id) {
@@ -256,17 +287,14 @@ absl::Status LocalCluster::StartAll() {
                               [&](int voter) { return KnowsGrant(voter); });
       });
     }
-    if (status.ok()) status = Launch(id);
+    if (status.ok() && endpoint(id).port != 0) status = Launch(id);
   }
   if (!status.ok()) return status;
-  status = WaitUntil("the nodes to be connected", [&] {
-    return Running().size() < endpoints_.size() || SeeEachOther();
-  });
-  for (int id = 1; id <= nodes() && status.ok(); ++id) {
-    status = CheckLaunched(id);
-  }
-  for (int id = 1; id <= nodes() && status.ok(); ++id) {
-    status = WaitUntilCaughtUp(id);
+  status = WaitUntil("the nodes to be connected",
+                     [&] { return Running() != Members() || SeeEachOther(); });
+  for (const int id : Members()) status.Update(CheckLaunched(id));
+  for (const int id : Members()) {
+    if (status.ok()) status = WaitUntilCaughtUp(id);
   }
   for (int id = voters_ + 1; id <= nodes() && status.ok() && !existing_; ++id) {
     status = WaitUntil(absl::StrCat("node ", id, " to get its grant"), [&] {
@@ -299,6 +327,118 @@ absl::Status LocalCluster::Kill(int id) {
   return WaitUntil(
       absl::StrCat("the other nodes to detect the failure of node ", id),
       [&] { return SeeEachOther(); });
+}
+
+absl::Status LocalCluster::CheckMayChange() const {
+  if ((mode_ == BRACHA || mode_ == BROADCAST) && !insecure_)
+    return absl::OkStatus();
+  return absl::UnimplementedError(
+      "the demo changes its members only in modes bracha and broadcast, and "
+      "without --insecure");
+}
+
+void LocalCluster::Resize(size_t nodes) {
+  const std::lock_guard<std::mutex> lock(children_mutex_);
+  children_.resize(nodes);
+  endpoints_.resize(nodes);
+  http_addresses_.resize(nodes);
+  voters_ = static_cast<int>(nodes);
+}
+
+void LocalCluster::Forget(int id) {
+  {
+    const std::lock_guard<std::mutex> lock(children_mutex_);
+    children_[id - 1].reset();
+  }
+  endpoints_[id - 1] = Endpoint();
+  Resize(Members().back());
+}
+
+absl::Status LocalCluster::PlanNode(int id, const NodeConfig& current) {
+  const absl::StatusOr<NodeConfig> draft =
+      DraftNode(dir_, id, /*host=*/"", MembersIn(RosterOf(current)));
+  absl::Status status =
+      draft.ok() ? PlaceNode(dir_, id, /*listed_in=*/0) : draft.status();
+  if (!status.ok()) return status;
+  // The next ports after those of the others may be taken.
+  std::map<std::string, std::string> moved;
+  const Member& member = FindMember(*draft, id);
+  for (const std::string& address :
+       {member.client_address(), member.peer_address(),
+        draft->http_address()}) {
+    absl::StatusOr<Endpoint> at = ParseEndpoint(address);
+    if (!at.ok()) continue;
+    absl::StatusOr<PortReservation> reserved = ReserveThatOrAnyPort(at->port);
+    if (!reserved.ok()) return reserved.status();
+    at->port = reserved->port();
+    moved[address + '"'] = ToString(*at) + '"';
+    reservations_.push_back(*std::move(reserved));
+  }
+  std::stringstream text;
+  text << std::ifstream(ConfigPath(dir_, id)).rdbuf();
+  std::ofstream(ConfigPath(dir_, id)) << absl::StrReplaceAll(text.str(), moved);
+  const absl::StatusOr<NodeConfig> config =
+      LoadNodeConfig(ConfigPath(dir_, id));
+  if (!config.ok()) return config.status();
+  Resize(std::max(id, nodes()));
+  endpoints_[id - 1] = *ParseEndpoint(FindMember(*config, id).client_address());
+  http_addresses_[id - 1] = config->http_address();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> LocalCluster::ChangeMembers(
+    std::vector<std::string> words) {
+  const std::string path = dir_ + "/members.log";
+  const UniqueFd log(
+      open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+  words.insert(words.begin(), {program_, "members", "--dir=" + dir_, "--yes"});
+  absl::StatusOr<ChildProcess> command =
+      ChildProcess::Start(words, {-1, -1, log.get()});
+  if (!command.ok()) return command.status();
+  if (command->Wait(kChangeMax) != ChildExit())
+    return absl::FailedPreconditionError(
+        absl::StripPrefix(LastLine(path), "distdb: "));
+  std::ifstream file(path);
+  std::string line;
+  while (std::getline(file, line) &&
+         !absl::StartsWith(line, "Configuration ")) {
+  }
+  return line;
+}
+
+absl::StatusOr<std::string> LocalCluster::AddNode() {
+  const absl::StatusOr<NodeConfig> current = CurrentConfig();
+  absl::Status status = current.ok() ? CheckMayChange() : current.status();
+  int id = 1;
+  while (id <= nodes() && endpoint(id).port != 0) ++id;
+  if (status.ok()) status = PlanNode(id, *current);
+  if (status.ok()) status = Launch(id);
+  if (!status.ok()) return status;
+  absl::StatusOr<std::string> changed = ChangeMembers({"add"});
+  if (FindMemberOrNull(CurrentConfig().value_or(*current), id) == nullptr) {
+    EndAwaiting(dir_, id);
+    Forget(id);
+  }
+  status = changed.status();
+  if (status.ok())
+    status =
+        WaitUntil("the nodes to be connected", [&] { return SeeEachOther(); });
+  if (status.ok()) status = WaitUntilCaughtUp(id);
+  if (!status.ok()) return status;
+  return absl::StrCat("node ", id, " is up at ", ToString(endpoint(id)),
+                      " and has fetched the data\n", *changed, "\n");
+}
+
+absl::StatusOr<std::string> LocalCluster::RemoveNode(int id) {
+  if (absl::Status may = CheckMayChange(); !may.ok()) return may;
+  absl::StatusOr<std::string> changed =
+      ChangeMembers({"remove", absl::StrCat(id)});
+  if (!changed.ok()) return changed;
+  Forget(id);
+  absl::Status status =
+      WaitUntil("the nodes to be connected", [&] { return SeeEachOther(); });
+  if (!status.ok()) return status;
+  return absl::StrCat("node ", id, " was removed\n", *changed, "\n");
 }
 
 void LocalCluster::Signal(int id, int signal) {
@@ -381,7 +521,7 @@ bool LocalCluster::SeeEachOther() {
     const absl::StatusOr<std::string> text = client->Nodes();
     if (!text.ok()) return false;
     for (const NodeLine& line : ParseNodeLines(*text)) {
-      if (line.up != IsRunning(line.id)) return false;
+      if (line.id > nodes() || line.up != IsRunning(line.id)) return false;
     }
   }
   return true;
@@ -412,7 +552,8 @@ absl::Status LocalCluster::CanSpareDisk(int id) {
   for (const int other : Running()) {
     if (other != id && other <= voters_ && !IsSaidToLackData(other)) ++others;
   }
-  const int needed = mode.Proof(voters_);
+  const int needed =
+      mode.Proof(std::min(voters_, static_cast<int>(Members().size())));
   // With one log the others let it in by an entry, which they decide without it.
   const int to_let_in =
       (mode.commands & kMayTransact) != 0 ? mode.nodes_needed(voters_) : 0;

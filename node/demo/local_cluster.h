@@ -60,7 +60,9 @@ class LocalCluster {
   // Ends all processes, and removes a temporary directory.
   ~LocalCluster();
 
+  // The highest number. Removed nodes leave gaps.
   int nodes() const { return static_cast<int>(endpoints_.size()); }
+  std::vector<int> Members() const;
   // The endpoints, if there are any, have the numbers after the voters.
   int voters() const { return voters_; }
   int FirstServer() const { return voters_ < nodes() ? voters_ + 1 : 1; }
@@ -113,6 +115,10 @@ class LocalCluster {
   // noticed.
   absl::Status Kill(int id);
 
+  // These run `distdb members`, in modes bracha and broadcast, and return lines for the user.
+  absl::StatusOr<std::string> AddNode();
+  absl::StatusOr<std::string> RemoveNode(int id);
+
   // Nothing happens when it is not running.
   void Signal(int id, int signal);
 
@@ -132,6 +138,14 @@ class LocalCluster {
   void EndAll();
   absl::Status PlanNew(const LocalClusterOptions& options);
   absl::Status UseExisting();
+  // The configuration of node 1, with the members after any changes.
+  absl::StatusOr<NodeConfig> CurrentConfig() const;
+  // Writes the files of a new node, with ports that are reserved, and notes its addresses.
+  absl::Status PlanNode(int id, const NodeConfig& current);
+  void Resize(size_t nodes);
+  void Forget(int id);
+  absl::Status CheckMayChange() const;
+  absl::StatusOr<std::string> ChangeMembers(std::vector<std::string> words);
   // What an existing node's own file says of HTTP.
   void UseHttpOf(int id);
   absl::Status CheckLaunched(int id);

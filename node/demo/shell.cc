@@ -129,6 +129,9 @@ const std::vector<Shell::Entry>& Shell::Entries() {
       {"wipe", "N",
        "restart node N with an empty disk; it recovers from its peers", 1, 1,
        &Shell::Wipe},
+      {"add", "", "add a node; it fetches the data from its peers", 0, 0,
+       &Shell::Add},
+      {"remove", "N", "remove node N from the cluster", 1, 1, &Shell::Remove},
       {"help", "", "list the commands", 0, 0, &Shell::Help},
       {"quit", "", "stop the cluster and exit", 0, 0, &Shell::Quit},
       {"exit", "", "same as quit", 0, 0, &Shell::Quit},
@@ -298,6 +301,13 @@ Shell::Outcome Shell::Wipe(const Words& words) {
       "node ", *id, " is up and has recovered its data by state transfer\n"));
 }
 
+Shell::Outcome Shell::Add(const Words&) { return DoneOr(cluster_->AddNode()); }
+
+Shell::Outcome Shell::Remove(const Words& words) {
+  const absl::StatusOr<int> id = ParseNode(words[0]);
+  return id.ok() ? DoneOr(cluster_->RemoveNode(*id)) : Failed(id.status());
+}
+
 absl::Status Shell::EndIfRunning(int id) {
   return cluster_->IsRunning(id) ? cluster_->Kill(id) : absl::OkStatus();
 }
@@ -356,7 +366,9 @@ void Shell::Remember(const std::string& token) {
 absl::StatusOr<int> Shell::ParseNode(const std::string& word) const {
   int id = 0;
   if (absl::SimpleAtoi(word, &id) && id >= 1 && id <= cluster_->nodes()) {
-    return id;
+    if (std::ranges::count(cluster_->Members(), id) > 0) return id;
+    return absl::InvalidArgumentError(
+        absl::StrCat("node ", id, " was removed; `nodes` lists the members"));
   }
   return absl::InvalidArgumentError(absl::StrCat(
       "\"", word, "\" is not a node ID; use 1 to ", cluster_->nodes()));

@@ -58,6 +58,8 @@ class Shell {
   Outcome Kill(const Words& words);
   Outcome Restart(const Words& words);
   Outcome Wipe(const Words& words);
+  Outcome Add(const Words& words);
+  Outcome Remove(const Words& words);
   Outcome Help(const Words& words);
   Outcome Quit(const Words& words);
 

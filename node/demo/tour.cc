@@ -23,6 +23,10 @@ class Tour {
   bool Run() {
     if (cluster_.FirstServer() > 1) return RunWithEndpoints();
     const int n = cluster_.nodes();
+    if (std::ssize(cluster_.Members()) < n) {
+      Say("The tour is skipped, because nodes were removed from this cluster.");
+      return true;
+    }
     const int reader = std::min(3, n);
     Say("A write at node 1 …");
     Show("put name alice", shell_.PutAt(1, "name", "alice"));
