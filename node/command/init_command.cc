@@ -468,6 +468,13 @@ int RunInit(const std::vector<std::string>&) {
     return kExitDone;
   }
   if (plan->client_tls) TellClients(*plan, groups.back());
+  if (is_one_machine && !absl::GetFlag(FLAGS_http_base_port).has_value()) {
+    std::fputs(
+        "The nodes open no HTTP port, so they serve no etcd API, dashboard or "
+        "metrics. For those, pass --http_base_port=7201 to init, or set "
+        "http_address in their files.\n",
+        stderr);
+  }
   TellHowToStart(*plan, dir, is_one_machine);
   return kExitDone;
 }

@@ -188,3 +188,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, resource: network}
             exp_annotations: {summary: "a is overloaded; its bottleneck: network"}
+  - interval: 1m
+    input_series:
+      - {series: 'distdb_writes_paused{instance="a"}', values: "0 1 0 1x5"}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: DistdbWritesPaused, exp_alerts: []}
+      - eval_time: 5m
+        alertname: DistdbWritesPaused
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "a takes no writes: run `distdb members cancel`"}

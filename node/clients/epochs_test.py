@@ -1,0 +1,162 @@
+#!/usr/bin/python3
+"""`distdb members` on real clusters in modes bracha and broadcast."""
+
+import os
+import random
+import re
+import shutil
+import time
+import unittest
+
+from endpoint_cluster import RedisError, wait_for
+from epoch_cluster import COMMAND, EpochCluster, Load
+
+DISTDB = os.environ.get('DISTDB', 'node/distdb')
+
+
+class EpochsTest(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(EpochCluster(DISTDB))
+        self.addCleanup(self.print_logs)
+
+    def print_logs(self):
+        for log in sorted(self.cluster.folder.glob('*.log')):
+            print(f'--- {log.name}\n{log.read_text(errors="replace")[-3000:]}')
+
+    def members(self, *words, directory=None):
+        return self.cluster.run('members', *words, f'--dir={directory or self.cluster.data}')
+
+    def pauses(self):
+        return sum(log.read_text().count('writes are paused')
+                   for log in self.cluster.folder.glob('node-?.log'))
+
+    def test_grows_from_one_to_seven_and_shrinks_to_four_while_commands_are_killed(self):
+        cluster = self.cluster
+        draw = random.Random(os.environ.get('DISTDB_SEED', '1'))
+        cluster.found(1)
+        cluster.start_all(1)
+        load = Load(cluster)
+
+        def change(verb, node):
+            pauses, polls = self.pauses(), iter(range(draw.randrange(6)))
+            if not cluster.change(verb, node, kill_when=lambda: self.pauses() > pauses
+                                  and next(polls, None) is None):
+                cluster.change(verb, node)
+            for each in cluster.running():
+                cluster.wait_for(each)
+
+        with load.running():
+            for node in range(2, 8):
+                change('add', node)
+            cluster.kill(3)
+            change('replace', 3)
+            for node in 1, 7, 4:
+                change('remove', node)
+        self.assertEqual(sorted(cluster.running()), [2, 3, 5, 6])
+        load.check([2, 3, 5, 6])
+        self.assertIn('list=10 ', self.members().stdout)
+
+    def test_a_killed_command_is_named_everywhere_and_can_be_cancelled(self):
+        cluster = self.cluster
+        cluster.found(3)
+        for node in 1, 2, 3:
+            cluster.configure(node, 'request_timeout_ms: 1000\n')
+        cluster.start_all(1, 2, 3)
+        # Nodes 2 and 3 cannot save a directive, so the command gets no further than DRAIN.
+        blocked = [cluster.data / f'node-{node}/epoch.new' for node in (2, 3)]
+        for path in blocked:
+            (path / 'file').mkdir(parents=True)
+        self.assertFalse(cluster.change('remove', 3, kill_when=self.pauses))
+        cluster.kill(1)
+        cluster.start(1)
+        wait_for('its peers', lambda: cluster.status(1)['nodes_up'] == 3)
+        began = time.monotonic()
+        with self.assertRaisesRegex(RedisError, '^TRYAGAIN .*`distdb members cancel`'):
+            cluster.redis(1)('SET', 'refused', 1)
+        self.assertGreaterEqual(time.monotonic() - began, 0.5)
+        status = cluster.run('status', *cluster.flags(1)).stdout
+        self.assertIn('`distdb members cancel`', status.splitlines()[0])
+        self.assertIn('writes_paused: 1', status)
+        for path in blocked:
+            shutil.rmtree(path)
+        self.assertIn('Writes have resumed', self.members('cancel').stderr)
+        cluster.wait_for(1)
+        self.assertIsNone(cluster.redis(1)('GET', 'refused'))
+
+    def test_an_absent_node_and_a_stale_directory_catch_up_on_two_changes(self):
+        cluster = self.cluster
+        cluster.found(4)
+        stale = shutil.copytree(cluster.data, cluster.folder / 'stale')
+        cluster.start_all(1, 2, 3, 4)
+        token = cluster.output('put', 'deleted', 'value', *cluster.flags(2)).strip()
+        cluster.output('get', 'deleted', f'--at_least={token}', *cluster.flags(1))
+        cluster.kill(1)
+        cluster.redis(2)('DEL', 'deleted')
+        cluster.redis(2)('SET', 'expiring', 'value', 'EX', 10_000)
+        cluster.change('add', 5)
+        cluster.change('remove', 2, '--yes')
+        cluster.start(1)
+        wait_for('the last epoch', lambda: cluster.status(1)['members_list'] == 2)
+        cluster.wait_for(1)
+        self.assertIsNone(cluster.redis(1)('GET', 'deleted'))
+        self.assertGreater(int(cluster.redis(1)('TTL', 'expiring')), 9_000)
+        cluster.output('get', 'expiring', f'--at_least={token}', *cluster.flags(5))
+        self.assertIn('Configuration 3 has nodes 1, 3 and 4',
+                      self.members('remove', '5', '--yes', directory=stale).stderr)
+
+    def test_a_cluster_gains_an_admin_key_and_later_rotates_it(self):
+        cluster = self.cluster
+        cluster.found(2)
+
+        def set_admin_key(line):
+            for config in cluster.data.glob('node-?.textproto'):
+                config.write_text(re.sub(r'admin_key: .*\n', '', config.read_text()) + line)
+
+        set_admin_key('')
+        cluster.start_all(1, 2)
+        cluster.redis(1)('SET', 'name', 'alice')
+        self.assertIn('`distdb key DIR/admin.pem`', self.members('add').stderr)
+        for added in 3, 4:
+            (cluster.data / 'admin.pem').unlink()
+            key = cluster.output('key', str(cluster.data / 'admin.pem')).strip()
+            set_admin_key(f'admin_key: "{key}"\n')
+            for node in cluster.running():
+                cluster.end(node)
+                cluster.start_all(node)
+            cluster.change('add', added)
+            self.assertEqual(cluster.redis(added)('GET', 'name'), 'alice')
+            self.assertIn('Writes have resumed', self.members('cancel').stderr)
+
+    def test_a_wiped_sole_founder_starts_no_empty_cluster(self):
+        cluster = self.cluster
+        cluster.found(1)
+        cluster.start_all(1)
+        cluster.redis(1)('SET', 'name', 'alice')
+        cluster.change('add', 2)
+        cluster.kill(1)
+        cluster.lose_disk(1)
+        (cluster.data / 'node-1/epoch').unlink()
+        shutil.copy(cluster.data / 'members.current', cluster.machine(1))
+        cluster.start_all(1)
+        self.assertEqual(cluster.redis(1)('GET', 'name'), 'alice')
+
+    def test_broadcast_leaves_out_a_dead_member_only_with_yes(self):
+        cluster = self.cluster
+        cluster.found(2, 'broadcast')
+        cluster.start_all(1, 2)
+        load = Load(cluster)
+        with load.running():
+            wait_for('writes', lambda: len(load.acknowledged_at) > 50)
+            cluster.change('add', 3)
+        load.check([1, 2, 3])
+        cluster.kill(1)
+        self.assertIn('--yes if they are dead for good', self.members('remove', '1').stderr)
+        cluster.change('remove', 1, '--yes')
+        self.assertIn('Configuration 2 has nodes 2 and 3', cluster.last_words(COMMAND))
+        for node in 2, 3:
+            cluster.wait_for(node)
+        load.check([2, 3])
+
+
+if __name__ == '__main__':
+    unittest.main(buffer=True, warnings='ignore')
