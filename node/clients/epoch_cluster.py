@@ -64,7 +64,7 @@ class EpochCluster(EndpointCluster):
         command: subprocess.Popen[bytes] = self.processes[COMMAND]
 
         def has_ended() -> bool:
-            if f'Start node {node} ' in self.last_words(COMMAND) and not self.is_up(node):
+            if f'Start node {node} ' in self.last_words(COMMAND) and node not in self.processes:
                 self.start(node)
             return command.poll() is not None or bool(kill_when())
 

@@ -152,8 +152,8 @@ void Epochs::Step(const SealEpoch& seal) {
   if (before != pause_)
     narrator_.Info("members",
                    pause_.ok() ? "writes have resumed" : DescribeChange());
-  if (peers_.is_open() && std::exchange(passed_on_, participant_->latest()) !=
-                              participant_->latest())
+  if (std::exchange(passed_on_, participant_->latest()) !=
+      participant_->latest())
     PassOn(peers_.links().Up());
 }
 

@@ -36,7 +36,7 @@ class Epochs final : private epoch::Participant::Host {
   absl::Status Open(const PrivateKey& key, const std::string& confirmed);
   // After a reload, which may rotate a founder's key.
   void SetKey(const PrivateKey& key) { Identify(key, participant_->state()); }
-  // After the log is read, and before any link opens.
+  // After the peer port is open, and before the event loop runs again.
   void Start();
 
   // Null in the founders' epoch.

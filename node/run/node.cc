@@ -106,13 +106,13 @@ absl::Status Node::Start() {
   RefreshUsers();
   status = members_.Start();
   if (status.ok()) status = local_.BeginRecording();
-  if (status.ok() && epochs != nullptr) epochs->Start();
   // Not earlier: others would wait at the port for an answer.
   if (status.ok())
     status = peers_.Open(local_.replica(), members_.keys(), own_, this,
                          epochs == nullptr ? std::vector<std::string>()
                                            : epochs->SwitchRecords());
   if (!status.ok()) return status;
+  if (epochs != nullptr) epochs->Start();
   if (http_ != nullptr) http_->LogAddress();
   if (backend_.MayTransact()) {
     probe_ = std::make_unique<ReadProbe>(loop_.get(), &users_);
