@@ -160,7 +160,7 @@ TEST_F(ParticipantTest, PromisesNothingThatItCannotSave) {
 TEST_F(ParticipantTest, SealedNodesNeitherProposeNorEchoUntilTheyResume) {
   for (const int node : {1, 2, 3})
     Ask(node, {.directive = SignedDirective(1, Kind::kSeal)});
-  EXPECT_TRUE(absl::IsUnavailable(
+  EXPECT_TRUE(absl::IsResourceExhausted(
       cluster_.Call(1, Write{{{MutationKind::kPut, "k", "refused"}}}).status));
   cluster_.Put(0, "k", "v");
   cluster_.Run();

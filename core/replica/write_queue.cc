@@ -159,7 +159,7 @@ absl::Status WriteQueue::CheckRoom(Kind kind, size_t bytes,
 
 absl::Status WriteQueue::Admission() const {
   if (!is_sealed_) return replicator_.Admission();
-  return absl::UnavailableError(
+  return absl::ResourceExhaustedError(
       "the membership is changing, so the write was not applied; retry");
 }
 

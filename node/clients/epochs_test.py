@@ -77,9 +77,11 @@ class EpochsTest(unittest.TestCase):
         status = cluster.run('status', *cluster.flags(1)).stdout
         self.assertIn('`distdb members cancel`', status.splitlines()[0])
         self.assertIn('writes_paused: 1', status)
-        for path in blocked:
-            shutil.rmtree(path)
+        # Now node 1 cannot save the RESUME, and must get it from a peer later.
+        shutil.rmtree(blocked[0])
+        last = blocked[1].rename(cluster.data / 'node-1/epoch.new')
         self.assertIn('Writes have resumed', self.members('cancel').stderr)
+        shutil.rmtree(last)
         cluster.wait_for(1)
         self.assertIsNone(cluster.redis(1)('GET', 'refused'))
 

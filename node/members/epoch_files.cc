@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
@@ -45,6 +46,7 @@ std::vector<std::string> NamesIn(const std::string& folder,
   for (fs::directory_iterator it(folder, error), end; !error && it != end;
        it.increment(error))
     names.push_back(it->path().filename());
+  std::sort(names.begin(), names.end());
   return names;
 }
 

@@ -146,7 +146,7 @@ void Epochs::Step(const SealEpoch& seal) {
   local_.driver().Handle(seal);
   const absl::Status before = std::exchange(
       pause_, participant_->IsPaused()
-                  ? absl::UnavailableError(absl::StrCat(
+                  ? absl::ResourceExhaustedError(absl::StrCat(
                         "the write was not applied: ", DescribeChange()))
                   : absl::OkStatus());
   if (before != pause_)
@@ -175,7 +175,7 @@ bool Epochs::HandleRecords(const std::vector<std::string>& records) {
   std::string bytes;
   for (const std::string& record : records)
     absl::StrAppend(&bytes, absl::StripPrefix(record, kDirectiveMark));
-  // The peer may be Byzantine. If the disk has failed, the command or a new link repeats it.
+  // The peer may be Byzantine. If the disk has failed, the directive comes again.
   if (const auto directive = epoch::Decode<epoch::Directive>(bytes))
     participant_->Obey(*directive).IgnoreError();
   return true;
@@ -212,6 +212,11 @@ absl::Status Epochs::WriteNextLog(bool is_keeper) {
 }
 
 void Epochs::Turn(Time now) {
+  // A peer's disk may have refused it, or its queue may have been full.
+  if (now >= repeat_at_) {
+    repeat_at_ = now + 2 * kSecond;
+    PassOn(peers_.links().Up());
+  }
   if (!participant_->MustSwitch()) {
     if (has_removed_unused_logs_ || !replica().HasReachedStart()) return;
     has_removed_unused_logs_ = true;

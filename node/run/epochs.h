@@ -85,6 +85,7 @@ class Epochs final : private epoch::Participant::Host {
   std::unique_ptr<KeySigner> signer_;
   std::optional<epoch::Participant> participant_;
   std::optional<epoch::Directive> passed_on_;
+  Time repeat_at_;
   absl::Status pause_;
   bool has_removed_unused_logs_ = false;
   Time switch_at_;

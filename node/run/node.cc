@@ -302,9 +302,9 @@ absl::Status Node::Run() {
         !request_gate_.drains_since().has_value())
       epochs->Turn(loop_->now());
     if (HasEndedEpoch()) {
-      Abandon(
-          absl::UnavailableError("the membership has changed, so the write was "
-                                 "not applied; reconnect and retry"));
+      Abandon(absl::ResourceExhaustedError(
+          "the membership has changed, so the write was "
+          "not applied; reconnect and retry"));
       return status;
     }
   }
