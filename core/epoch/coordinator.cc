@@ -60,6 +60,13 @@ NodeSet Coordinator::WithData() const {
       [this](NodeId node) { return responses_.at(node).has_data; });
 }
 
+bool Coordinator::IsAnyPaused() const {
+  return std::ranges::any_of(responses_, [](const auto& each) {
+    const std::optional<Directive>& promised = each.second.promised;
+    return promised.has_value() && promised->kind != Directive::Kind::kResume;
+  });
+}
+
 void Coordinator::Survey(Time now) {
   Finish(absl::OkStatus());
   task_ = Task::kSurvey;

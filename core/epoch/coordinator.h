@@ -59,9 +59,10 @@ class Coordinator {
   const std::vector<std::string>& closing_keys() const { return closing_keys_; }
 
   // Since the last survey began: the members that have answered from the latest epoch, those of
-  // them that have all data, and whether any machine with this key has answered.
+  // them that have all data, whether any holds back writes, and whether this key has answered.
   NodeSet Up() const;
   NodeSet WithData() const;
+  bool IsAnyPaused() const;
   bool HasHeardFrom(const std::string& key) const {
     return keys_heard_.contains(key);
   }

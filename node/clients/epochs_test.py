@@ -5,8 +5,10 @@ import os
 import random
 import re
 import shutil
+import signal
 import time
 import unittest
+import urllib.error
 
 from endpoint_cluster import RedisError, wait_for
 from epoch_cluster import COMMAND, EpochCluster, Load
@@ -128,6 +130,27 @@ class EpochsTest(unittest.TestCase):
             cluster.change('add', added)
             self.assertEqual(cluster.redis(added)('GET', 'name'), 'alice')
             self.assertIn('Writes have resumed', self.members('cancel').stderr)
+
+    def test_the_next_epoch_has_what_was_reloaded_and_no_later_edit(self):
+        cluster = self.cluster
+        cluster.found(2)
+        original = cluster.config(1).read_text()
+        cluster.config(1).write_text(re.sub(r'users \{[^}]*\}', '', original))
+        cluster.start(1)
+        cluster.start_all(2)
+        cluster.config(1).write_text(original)
+        cluster.processes[1].send_signal(signal.SIGHUP)
+        wait_for('the reload', lambda: 'reloaded the users' in cluster.last_words(1))
+        own = cluster.machine(1) / 'node.textproto'
+        own.unlink()
+        own.write_text('half an edit')
+        cluster.change('add', 3)
+        cluster.wait_for(1)
+        with self.assertRaisesRegex(RedisError, 'WRONGPASS'):
+            cluster.redis(1, 'guess')
+        with self.assertRaises(urllib.error.HTTPError):
+            cluster.etcd(1, '', 'kv/range', key='YQ==')
+        cluster.etcd(1, cluster.token(1), 'kv/range', key='YQ==')
 
     def test_a_wiped_sole_founder_starts_no_empty_cluster(self):
         cluster = self.cluster

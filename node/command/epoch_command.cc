@@ -252,7 +252,8 @@ absl::Status EpochCommand::Cancel() {
     return absl::OkStatus();
   }
   std::fputs(
-      "The change had gone too far to be cancelled, and was completed.\n",
+      "The change had gone too far to be cancelled, and was completed. If it "
+      "brings a new node, repeat its command.\n",
       stderr);
   return Announce();
 }
@@ -297,7 +298,12 @@ int RunEpochCommand(const std::string& dir, const std::string& verb,
              : verb == "remove"  ? command.Remove(id)
                                  : command.Cancel();
   }
-  return status.ok() ? kExitDone : Fail(kExitFailed, status);
+  if (status.ok()) return kExitDone;
+  if ((*epochs)->coordinator().IsAnyPaused() && verb != "cancel")
+    Warn(
+        "writes are paused until a change succeeds, or you run `distdb members "
+        "cancel`");
+  return Fail(kExitFailed, status);
 }
 
 }  // namespace distdb

@@ -108,25 +108,6 @@ absl::StatusOr<Setup> LoadSetup(const std::string& path,
                *std::move(client_tls)};
 }
 
-absl::StatusOr<NodeOptions> LoadNodeOptions(const std::string& path) {
-  absl::StatusOr<Setup> setup = LoadSetup(path, nullptr);
-  if (!setup.ok()) return setup.status();
-  NodeOptions options{
-      .config = std::move(setup->config),
-      .confirmed_members = ConfirmedMembersBeside(path),
-      .keys = std::move(setup->credentials.keys),
-      .client_tls = std::move(setup->client_tls),
-      .client_tls_source = std::move(setup->credentials.client_tls_source)};
-  options.load_again =
-      [path,
-       running = options.config]() -> absl::StatusOr<NodeOptions::Credentials> {
-    absl::StatusOr<Setup> now = LoadSetup(path, &running);
-    if (!now.ok()) return now.status();
-    return std::move(now->credentials);
-  };
-  return options;
-}
-
 // A service has its key beside the configuration, whatever that says.
 void FindKeyOfService(const std::string& path) {
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(path);
@@ -195,8 +176,8 @@ int RunCheck(const std::vector<std::string>& arguments) {
   return kExitDone;
 }
 
-int Serve(const std::function<Message(NodeId to, const Message&)>& lie,
-          const std::function<void(const Replica&, PeerLinks&)>& each_turn) {
+int Serve(std::function<Message(NodeId to, const Message&)> lie,
+          std::function<void(const Replica&, PeerLinks&)> each_turn) {
   const absl::StatusOr<NarratorOptions> log = ReadLogFlags();
   if (!log.ok()) return Fail(kExitBadUsage, log.status());
   const std::string typed = absl::GetFlag(FLAGS_config);
@@ -206,28 +187,35 @@ int Serve(const std::function<Message(NodeId to, const Message&)>& lie,
                 "(`distdb init` generates one)");
   }
   const std::string path = ResolvePath(typed);
+  absl::StatusOr<Setup> setup = LoadSetup(path, nullptr);
+  if (!setup.ok()) return FailToBegin(setup.status());
+  NodeOptions options{
+      .config = std::move(setup->config),
+      .confirmed_members = ConfirmedMembersBeside(path),
+      .log = *log,
+      .keys = std::move(setup->credentials.keys),
+      .client_tls = std::move(setup->client_tls),
+      .client_tls_source = std::move(setup->credentials.client_tls_source),
+      .lie = std::move(lie),
+      .each_turn = std::move(each_turn)};
+  options.load_again =
+      [path,
+       running = options.config]() -> absl::StatusOr<NodeOptions::Credentials> {
+    absl::StatusOr<Setup> now = LoadSetup(path, &running);
+    if (!now.ok()) return now.status();
+    return std::move(now->credentials);
+  };
+  const std::string data_dir = options.config.data_dir();
   SetCheckHandler(&StartAgainIfMemoryRots);
   std::unique_ptr<Node> node;
-  std::string data_dir;
   absl::Status ended;
-  std::optional<bool> was_debug;
-  // Each epoch has a Node of its own.
-  for (bool has_next = true; has_next;) {
-    absl::StatusOr<NodeOptions> options = LoadNodeOptions(path);
-    if (!options.ok()) return FailToBegin(options.status());
-    options->log = *log;
-    options->lie = lie;
-    options->each_turn = each_turn;
-    data_dir = options->config.data_dir();
-    node.reset();
-    absl::StatusOr<std::unique_ptr<Node>> created =
-        Node::Create(*std::move(options));
+  for (std::optional next = std::move(options); next.has_value();
+       next = node->OptionsForNextEpoch()) {
+    node.reset();  // It holds the ports and the lock.
+    absl::StatusOr<std::unique_ptr<Node>> created = Node::Create(*next);
     if (!created.ok()) return FailToBegin(created.status());
     node = *std::move(created);
-    if (was_debug == !node->is_debug()) node->SetDebug(*was_debug);
     ended = node->Run();
-    was_debug = node->is_debug();
-    has_next = node->HasEndedEpoch();
   }
   if (absl::IsAborted(ended)) {
     absl::Status status = PutLogAside(data_dir);

@@ -25,9 +25,8 @@ std::vector<absl::string_view> CheckFlags();
 int RunCheck(const std::vector<std::string>& arguments);
 
 // For tests: the same with a node that lies, where this is given.
-int Serve(
-    const std::function<Message(NodeId to, const Message&)>& lie,
-    const std::function<void(const Replica&, PeerLinks&)>& each_turn = nullptr);
+int Serve(std::function<Message(NodeId to, const Message&)> lie,
+          std::function<void(const Replica&, PeerLinks&)> each_turn = nullptr);
 
 }  // namespace distdb
 

@@ -168,7 +168,7 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   EtcdApi::Options etcd{
       .cluster = config_.cluster_id(),
       .value_bytes_max = config_.value_bytes_max(),
-      .users = UsersOf(config_),
+      .users = users_.users(),
       .user_source = &users_,
       .keys = TokenKeys(),
       .is_on_loopback = is_on_loopback,

@@ -83,6 +83,7 @@ absl::Status Node::Start() {
       SignalWatch::Create(loop_.get());
   if (!signals.ok()) return signals.status();
   signals_ = *std::move(signals);
+  if (options_.debug.has_value()) narrator_.SetDebug(*options_.debug);
   manager_ = std::make_unique<ServiceManager>(loop_.get());
   absl::Status status = local_.Lock();
   if (status.ok())
@@ -143,7 +144,8 @@ void Node::TurnWhileLoading(Time& tell_at) {
 }
 
 UserDirectory::Options Node::UserOptions() {
-  UserDirectory::Options users{.configured = UsersOf(config_)};
+  UserDirectory::Options users{.configured =
+                                   options_.users.value_or(UsersOf(config_))};
   users.table = [this]() -> const AuthTable* {
     static const AuthTable& none = *new AuthTable();
     if (local_.is_starting()) return nullptr;
@@ -175,6 +177,7 @@ absl::Status Node::OpenServer() {
   if (!listener.ok()) return listener.status();
   RespServerOptions server = RedisPortOptions(config_, &descriptors_);
   server.user_source = &users_;
+  server.users = users_.users();
   server.tls = options_.client_tls;
   server.report = [this](absl::string_view what) {
     narrator_.Info("clients", what);
@@ -270,7 +273,10 @@ absl::Status Node::Run() {
     if (EventLoop::ReadClock() >= members_.tracker().relink_at())
       members_.Relink();
     if (signals_->TakeReload()) Reload();
-    if (const auto debug = signals_->TakeDebug()) narrator_.SetDebug(*debug);
+    if (const auto debug = signals_->TakeDebug()) {
+      options_.debug = debug;
+      narrator_.SetDebug(*debug);
+    }
     if (signals_->stops() > 0 && !request_gate_.drains_since().has_value())
       BeginDrain();
     if (etcd_ != nullptr) etcd_->Tick();
@@ -301,7 +307,7 @@ absl::Status Node::Run() {
     if (epochs != nullptr && status.ok() &&
         !request_gate_.drains_since().has_value())
       epochs->Turn(loop_->now());
-    if (HasEndedEpoch()) {
+    if (epochs != nullptr && epochs->HasEnded()) {
       Abandon(absl::ResourceExhaustedError(
           "the membership has changed, so the write was "
           "not applied; reconnect and retry"));
@@ -329,6 +335,19 @@ absl::Status Node::Run() {
   }
   narrator_.Info("closed", "closed");
   return absl::OkStatus();
+}
+
+std::optional<NodeOptions> Node::OptionsForNextEpoch() const {
+  if (members_.epochs() == nullptr || !members_.epochs()->HasEnded())
+    return std::nullopt;
+  NodeOptions next = options_;
+  next.keys = members_.keys();
+  next.config = initial_config_;
+  for (Member& member : *next.config.mutable_members()) {
+    if (member.id() == config_.node_id())
+      member.set_public_key(ToString(next.keys->key().public_key()));
+  }
+  return next;
 }
 
 void Node::Abandon(const absl::Status& why) {
@@ -431,8 +450,10 @@ absl::StatusOr<std::string> Node::LoadAgain() {
       LoadRenewal(now->client_tls_source, options_.client_tls);
   if (tls.ok() && *tls != nullptr) {
     UseClientTls(*tls);
+    options_.client_tls_source = now->client_tls_source;
     WatchCertificates(std::move(now->client_tls_source));
   }
+  options_.users = now->users;
   users_.SetConfigured(std::move(now->users));
   narrator_.Info(
       "clients",

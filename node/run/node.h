@@ -80,13 +80,9 @@ class Node : private PeerObserver, private DriverHost {
   // log can no longer be written: the process must end. Aborted: it holds something else than
   // most others, and is to start again without its log.
   absl::Status Run();
-  // Whether Run has returned OK because the epoch has ended. Another Node must then take over.
-  bool HasEndedEpoch() const {
-    return members_.epochs() != nullptr && members_.epochs()->HasEnded();
-  }
-  // The log level, which a signal may have raised.
-  bool is_debug() const { return narrator_.is_debug(); }
-  void SetDebug(bool debug) { narrator_.SetDebug(debug); }
+  // Set if Run has returned because the epoch has ended. Another Node must then take over. These
+  // include what was reloaded, and nothing else that has changed in the files.
+  std::optional<NodeOptions> OptionsForNextEpoch() const;
 
  private:
   Node(NodeOptions options, std::unique_ptr<EventLoop> loop);
@@ -161,6 +157,7 @@ class Node : private PeerObserver, private DriverHost {
 
   NodeOptions options_;  // Its keys are with members_.
   const NodeConfig& config_ = options_.config;
+  const NodeConfig initial_config_ = config_;  // members_ changes that one.
   Narrator narrator_{NodeId(config_.node_id() - 1), options_.log};
   const std::unique_ptr<EventLoop> loop_;
   OwnAddresses own_;

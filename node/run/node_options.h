@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,9 @@ struct NodeOptions {
   std::function<Message(NodeId to, const Message&)> lie;
   // For tests: runs in each iteration of the event loop.
   std::function<void(const Replica&, PeerLinks&)> each_turn;
+  // If signals have changed them: the users in place of those of `config`, and the debug log.
+  std::optional<Users> users;
+  std::optional<bool> debug;
 };
 
 }  // namespace distdb
