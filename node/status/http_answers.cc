@@ -102,7 +102,7 @@ void AddPeers(const NodeView& view, MetricsWriter& metrics) {
   for (size_t i = 0; i < behind.size(); ++i) {
     if (!behind[i].has_value()) continue;
     metrics.Sample(static_cast<double>(*behind[i]),
-                   absl::StrCat("node=\"", i + 1, "\""));
+                   absl::StrCat("node=\"", NumberOf(view.members[i].id), "\""));
   }
 }
 

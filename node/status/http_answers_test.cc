@@ -148,6 +148,9 @@ TEST(HttpAnswersTest, MetricsHaveTheirTypesAndSamples) {
                               "distdb_instances_behind{node=\"2\"} 4\n"
                               "distdb_instances_behind{node=\"3\"} 4\n#"))
       << "of the last one nothing is known";
+  view.members.erase(view.members.begin() + 1);
+  EXPECT_THAT(Get("/metrics", view).body,
+              HasSubstr("\ndistdb_instances_behind{node=\"3\"} 4\n"));
   EXPECT_THAT(text,
               HasSubstr("\ndistdb_etcd_requests_total{method=\"range\"} 2\n"
                         "distdb_etcd_requests_total{method=\"put\"} 0\n"));
