@@ -292,7 +292,8 @@ std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
 
   if (auto* records = std::get_if<AddressRecords>(&frame)) {
     if (owner_->OnRecords(this, std::move(*records))) return std::nullopt;
-    return Closed("the address exchange is complete");
+    return Closed(spans_epochs_ ? "the peer is in another epoch"
+                                : "the address exchange is complete");
   }
   if (state_ == State::kIntroducing) {
     return Malformed("expected address records in an address exchange");

@@ -130,6 +130,26 @@ class EpochsTest(unittest.TestCase):
             cluster.change('add', added)
             self.assertEqual(cluster.redis(added)('GET', 'name'), 'alice')
             self.assertIn('Writes have resumed', self.members('cancel').stderr)
+        cluster.end(1)
+        set_admin_key('')
+        self.assertIn('restore admin_key',
+                      cluster.run('serve', f'--config={cluster.config(1)}').stderr)
+
+    def test_discovered_nodes_find_each_other_after_their_seed_has_left(self):
+        cluster = self.cluster
+        cluster.operate('init', '--nodes=3', '--base_port=0')
+
+        def address(node, of):
+            wait_for('its ports', lambda: 'serving clients' in cluster.log(node).read_text())
+            return re.search(of + r' on (\S+)', cluster.log(node).read_text())[1]
+
+        cluster.start(1)
+        for node in 2, 3:
+            cluster.start(node, '--join=' + address(1, 'peers'))
+        at = '--addr=' + address(2, 'clients')
+        wait_for('a write', lambda: cluster.run('put', 'k', 'old', at).returncode == 0)
+        cluster.change('remove', 1, at)
+        wait_for('a write', lambda: cluster.run('put', 'k', 'new', at).returncode == 0)
 
     def test_the_next_epoch_has_what_was_reloaded_and_no_later_edit(self):
         cluster = self.cluster

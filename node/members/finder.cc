@@ -55,7 +55,7 @@ std::vector<Endpoint> ConfiguredPeers(const NodeConfig& config) {
 absl::StatusOr<std::unique_ptr<Finder>> Finder::Create(
     const NodeConfig& config, const OwnAddresses& own,
     std::shared_ptr<const TlsContext> tls, EventLoop* loop, PeerLinks* links,
-    Narrator* narrator) {
+    Narrator* narrator, std::optional<std::string> fixed_digest) {
   std::unique_ptr<Finder> finder(new Finder(config, loop, narrator));
   DiscoveryOptions options;
   options.cluster_id = PeersClusterId(config);
@@ -72,6 +72,7 @@ absl::StatusOr<std::unique_ptr<Finder>> Finder::Create(
     if (!endpoint.ok()) return endpoint.status();
     options.seeds.push_back(*endpoint);
   }
+  finder->fixed_digest_ = std::move(fixed_digest);
   finder->discovery_ =
       std::make_unique<Discovery>(std::move(options), loop, links,
                                   static_cast<DiscoveryHost*>(finder.get()));
@@ -111,7 +112,7 @@ std::string Finder::PeerAddress(NodeId node, const std::string& dialled) const {
 
 void Finder::Remember() {
   const absl::StatusOr<std::vector<std::string>> records =
-      ReadAddressFile(path_, AddressesDigest(config_));
+      ReadAddressFile(path_, fixed_digest_.value_or(AddressesDigest(config_)));
   if (records.ok()) return discovery_->Remember(*records);
   narrator_->Info(
       "address_file",
@@ -174,8 +175,8 @@ void Finder::OnRecordChanged(NodeId node) {
 void Finder::Save() {
   save_ = TimerId();
   saved_ = loop_->now();
-  const absl::Status saved =
-      WriteAddressFile(path_, book().All(), AddressesDigest(config_));
+  const absl::Status saved = WriteAddressFile(
+      path_, book().All(), fixed_digest_.value_or(AddressesDigest(config_)));
   if (!saved.ok() && !save_failed_) {
     narrator_->Error("address_file",
                      absl::StrCat("cannot save the peer addresses, so this "

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,11 +36,12 @@ std::vector<Endpoint> ConfiguredPeers(const NodeConfig& config);
 class Finder : private DiscoveryHost {
  public:
   // `config`, `loop`, `links` and `narrator` outlive it. An error, with the
-  // mend, when it cannot multicast as it should.
+  // mend, when it cannot multicast as it should. Remembered addresses count only while the
+  // AddressesDigest of `config`, or else `fixed_digest`, stays the same.
   static absl::StatusOr<std::unique_ptr<Finder>> Create(
       const NodeConfig& config, const OwnAddresses& own,
       std::shared_ptr<const TlsContext> tls, EventLoop* loop, PeerLinks* links,
-      Narrator* narrator);
+      Narrator* narrator, std::optional<std::string> fixed_digest = {});
   ~Finder() override;
 
   Discovery& discovery() { return *discovery_; }
@@ -63,6 +65,7 @@ class Finder : private DiscoveryHost {
   EventLoop* loop_;
   Narrator* narrator_;
   std::string path_;
+  std::optional<std::string> fixed_digest_;
   std::unique_ptr<Discovery> discovery_;
   TimerId save_;  // None: the file is as it should be.
   Time saved_;

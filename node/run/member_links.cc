@@ -33,6 +33,7 @@
 #include "node/config/memory_limit.h"
 #include "node/config/roster.h"
 #include "node/members/encoding.h"
+#include "node/members/epoch_files.h"
 #include "node/members/members_file.h"
 
 namespace distdb {
@@ -78,8 +79,17 @@ absl::Status MemberLinks::ReadFiles(const std::string& confirmed,
   }
   tracker_ = std::make_unique<membership::Tracker>(
       static_cast<Mode>(config_.mode()), self(), RosterOf(config_), kFarewell);
-  return HasEpochs(config_) && keys_ != nullptr ? OpenEpochs(confirmed)
-                                                : status;
+  if (HasEpochs(config_) && keys_ != nullptr) return OpenEpochs(confirmed);
+  // It would forget its seal, or return to the founders' epoch.
+  const auto saved = ReadEpochState(config_.data_dir(), config_.cluster_id());
+  if (saved.ok() && (saved->entered.has_value() || saved->next.has_value() ||
+                     saved->promised.has_value())) {
+    return absl::FailedPreconditionError(
+        "this node has taken part in a membership change, so it needs its "
+        "keys; restore admin_key in its configuration, and omit --insecure");
+  }
+  status.Update(saved.status());
+  return status;
 }
 
 absl::Status MemberLinks::OpenEpochs(const std::string& confirmed) {

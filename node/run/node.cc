@@ -194,17 +194,22 @@ absl::Status Node::OpenServer() {
 
 std::string Node::Greeting() const {
   const Config& core = local_.replica().config();
-  return absl::StrCat("serving clients on ", ToString(own_.client),
-                      options_.client_tls == nullptr ? "" : " with TLS",
-                      " and peers on ", ToString(own_.peer.front()), " (",
-                      RowOf(core.mode).name, ", node ", config_.node_id(),
-                      config_.application().empty()
-                          ? absl::StrCat(" of ", config_.members_size())
-                          : " for " + config_.application(),
-                      members_.keys() == nullptr
-                          ? ", unencrypted links: anyone on this machine can "
-                            "impersonate a node)"
-                          : ", links with TLS 1.3)");
+  return absl::StrCat(
+      "serving clients on ", ToString(own_.client),
+      options_.client_tls == nullptr ? "" : " with TLS", " and peers on ",
+      ToString(own_.peer.front()), " (", RowOf(core.mode).name, ", node ",
+      config_.node_id(),
+      config_.application().empty()
+          ? absl::StrCat(
+                std::cmp_greater(config_.node_id(), config_.members_size())
+                    ? ", one"
+                    : "",
+                " of ", config_.members_size())
+          : " for " + config_.application(),
+      members_.keys() == nullptr
+          ? ", unencrypted links: anyone on this machine can "
+            "impersonate a node)"
+          : ", links with TLS 1.3)");
 }
 
 void Node::UseClientTls(ClientTls tls) {

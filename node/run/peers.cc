@@ -24,8 +24,9 @@ absl::Status Peers::Open(const Replica& replica, const Keys& keys,
   if (!links.ok()) return links.status();
   links_ = *std::move(links);
   if (keys != nullptr) {
-    absl::StatusOr<std::unique_ptr<Finder>> finder =
-        Finder::Create(config_, own, keys, &loop_, links_.get(), &narrator_);
+    absl::StatusOr<std::unique_ptr<Finder>> finder = Finder::Create(
+        config_, own, keys, &loop_, links_.get(), &narrator_,
+        HasEpochs(config_) ? std::optional(initial_addresses_) : std::nullopt);
     if (!finder.ok()) return finder.status();
     finder_ = *std::move(finder);
   }

@@ -20,6 +20,7 @@
 #include "net/event_loop.h"
 #include "net/peer/peer_links.h"
 #include "net/tls/context.h"
+#include "node/config/address_file.h"
 #include "node/config/config.h"
 #include "node/members/finder.h"
 #include "node/members/own_addresses.h"
@@ -86,6 +87,8 @@ class Peers {
 
  private:
   const NodeConfig& config_;
+  // Of the configuration file. All nodes enter an epoch at once, and must still find each other.
+  const std::string initial_addresses_ = AddressesDigest(config_);
   EventLoop& loop_;
   Narrator& narrator_;
   std::unique_ptr<PeerLinks> links_;
