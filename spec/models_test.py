@@ -26,7 +26,8 @@ WITHOUT_SCENARIO = {
 }
 
 # No scenario plants the wrong rules of these modules.
-MODULES_WITHOUT_SCENARIO = {'Amnesia', 'Ordered', 'OrderedDisks', 'OrderedExpiry', 'OrderedGrants',
+MODULES_WITHOUT_SCENARIO = {'Amnesia', 'EpochBallots', 'EpochLogs', 'Epochs',
+                            'Ordered', 'OrderedDisks', 'OrderedExpiry', 'OrderedGrants',
                             'OrderedMembers', 'OrderedSnapshots', 'OrderedTicks', 'OrderedTimes',
                             'OrderedWindow', 'Raft', 'RaftMembers', 'RaftSessions', 'Transfer'}
 
@@ -77,7 +78,7 @@ class TableTest(unittest.TestCase):
                           path.read_text(encoding='utf-8'), model.name)
 
     def test_liveness_is_not_checked_under_symmetry(self):
-        liveness = {'Totality', 'Validity', 'Convergence', 'CatchUp'}
+        liveness = {'Totality', 'Validity', 'Convergence', 'CatchUp', 'Settles', 'Termination'}
         for name, path in CONFIGS.items():
             if 'SYMMETRY' in path.read_text(encoding='utf-8'):
                 self.assertFalse(liveness & set(tlc.configured(path, 'PROPERTIES')), name)

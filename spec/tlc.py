@@ -6,8 +6,8 @@
 
 models.csv has the counts that TLC must give; of a counterexample only its length. The seconds were
 taken when a row was entered, on two cores that were shared with other work; for Raft and
-RaftSessions they are CPU time without the start of the JVM, and for RaftMembers and most models
-of mode ordered with it.
+RaftSessions they are CPU time without the start of the JVM, and for RaftMembers, the Epoch
+modules and most models of mode ordered with it.
 
 Exit code 0: as expected, which for a `wrong_` model is the stated violation; 1: not as expected;
 2: bad usage, or there is no TLC.
