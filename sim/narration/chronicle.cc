@@ -44,6 +44,7 @@ absl::string_view HappeningKindName(Kind kind) {
                                                  "peer's clock",
                                                  "reconfiguration",
                                                  "leadership transfer",
+                                                 "seal",
                                                  "start",
                                                  "restart",
                                                  "join",

@@ -29,7 +29,8 @@ std::string EventText(const Event& event) {
       "learns what is in transit",
       "receives a peer's clock reading",
       "is asked to reconfigure",
-      "is asked to transfer leadership"};
+      "is asked to transfer leadership",
+      "is sealed or unsealed"};
   static_assert(std::size(kNames) == std::variant_size_v<Event>);
   return std::string(kNames[event.index()]);
 }
