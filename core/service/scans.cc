@@ -140,6 +140,7 @@ void Scans::Pin(Scan& scan, Revision oldest) {
 }
 
 void Scans::CompleteAtOnce(StreamId stream) {
+  if (!scans_.contains(stream)) return;
   Scan& scan = scans_.at(stream);
   scan.prefetches = false;
   while (!queued_.contains(stream) && (!IsLarge(scan) || host_.HasRoom())) {
