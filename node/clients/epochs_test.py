@@ -137,7 +137,7 @@ class EpochsTest(unittest.TestCase):
 
     def test_discovered_nodes_find_each_other_after_their_seed_has_left(self):
         cluster = self.cluster
-        cluster.operate('init', '--nodes=3', '--base_port=0')
+        cluster.operate('init', '--nodes=3', '--base_port=0', '--http_base_port=0')
 
         def address(node, of):
             wait_for('its ports', lambda: 'serving clients' in cluster.log(node).read_text())
@@ -150,6 +150,8 @@ class EpochsTest(unittest.TestCase):
         wait_for('a write', lambda: cluster.run('put', 'k', 'old', at).returncode == 0)
         cluster.change('remove', 1, at)
         wait_for('a write', lambda: cluster.run('put', 'k', 'new', at).returncode == 0)
+        before, after = re.findall(r'monitoring on \S+', cluster.log(2).read_text())
+        self.assertEqual(before, after)
 
     def test_the_next_epoch_has_what_was_reloaded_and_no_later_edit(self):
         cluster = self.cluster
@@ -179,8 +181,15 @@ class EpochsTest(unittest.TestCase):
         cluster.redis(1)('SET', 'name', 'alice')
         cluster.change('add', 2)
         cluster.kill(1)
+        unsigned = re.sub('# signed change.*', '', (cluster.data / 'members.current').read_text())
+        (cluster.machine(1) / 'members.current').write_text(unsigned)
+        cluster.start_all(1)
+        cluster.kill(1)
         cluster.lose_disk(1)
         (cluster.data / 'node-1/epoch').unlink()
+        config = str(cluster.machine(1) / 'node.textproto')
+        for words in ('check', config), ('serve', '--config=' + config):
+            self.assertIn('has lost its comment', cluster.run(*words).stderr)
         shutil.copy(cluster.data / 'members.current', cluster.machine(1))
         cluster.start_all(1)
         self.assertEqual(cluster.redis(1)('GET', 'name'), 'alice')

@@ -155,8 +155,11 @@ int RunCheck(const std::vector<std::string>& arguments) {
   const absl::StatusOr<Setup> setup = LoadSetup(path, nullptr);
   if (!setup.ok()) return FailToBegin(setup.status());
   const NodeConfig& config = setup->config;
+  const std::string confirmed = ConfirmedMembersBeside(path);
   const absl::Status members =
-      ReadRoster(ConfirmedMembersBeside(path), config.cluster_id()).status();
+      HasEpochs(config)
+          ? ReadLastSwitch(confirmed, config.cluster_id()).status()
+          : ReadRoster(confirmed, config.cluster_id()).status();
   if (!members.ok()) return FailToBegin(members);
   // These only warn: the package's upgrade keeps the old release if `check` fails.
   if (setup->client_tls != nullptr) {

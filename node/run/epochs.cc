@@ -71,8 +71,12 @@ absl::Status Epochs::Open(const PrivateKey& key, const std::string& confirmed) {
   Identify(key, *std::move(saved));
   absl::Status status = SwapLogs(dir, participant_->configuration());
   if (status.ok() && !local_.has_log()) status = participant_->NoteLogLost();
-  if (status.ok()) status = ObeyMembersFile(confirmed);
   if (!status.ok()) return status;
+  if (absl::Status obeyed = ObeyMembersFile(confirmed); !obeyed.ok()) {
+    // A node with a log does not need that file: its peers pass on any later SWITCH.
+    if (!local_.has_log()) return obeyed;
+    narrator_.Error("members", obeyed.message());
+  }
   if (participant_->IsRemoved()) {
     return absl::FailedPreconditionError(absl::StrCat(
         "this machine is no longer node ", config_.node_id(),

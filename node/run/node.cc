@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "core/apply/permits.h"
 #include "core/config.h"
@@ -348,6 +349,11 @@ std::optional<NodeOptions> Node::OptionsForNextEpoch() const {
   NodeOptions next = options_;
   next.keys = members_.keys();
   next.config = initial_config_;
+  // If the system has chosen the port, its clients keep it.
+  if (absl::string_view address = config_.http_address();
+      absl::ConsumeSuffix(&address, ":0"))
+    next.config.set_http_address(
+        absl::StrCat(address, http_->url().substr(http_->url().rfind(':'))));
   for (Member& member : *next.config.mutable_members()) {
     if (member.id() == config_.node_id())
       member.set_public_key(ToString(next.keys->key().public_key()));
