@@ -91,7 +91,7 @@ class Documents(unittest.TestCase):
         self.assertEqual(kinds('core/recording/README.md', 'entry'),
                          [(int(number), name.upper())
                           for name, number in re.findall(r'k(\w+) = (\d+)', entries)])
-        events = re.findall(r'\w+', between('core/event.h', 'using Event = std::variant<', '>'))
+        events = re.findall(r'\w+', between('core/event.h', 'std::variant<', '>'))
         self.assertEqual(kinds('core/recording/README.md', 'event'), list(enumerate(events)))
 
     def test_what_is_missing_is_found(self) -> None:
