@@ -94,6 +94,8 @@ std::string CatchUp(DatabaseClient& client) {
       FindMode(ValueInStatus(client.Status().value_or(""), "mode"));
   if (mode == nullptr || (mode->commands & kMayTransact) != 0) return "";
   Survey goal(client);
+  const int faults =
+      mode->Liars(std::max<int>(static_cast<int>(goal.lines.size()), 1));
   if (HoldsLastCopy(client)) {
     return absl::StrCat("the peers of node ", goal.own.id,
                         " have lost data; back up one of them too, if they "
@@ -120,11 +122,12 @@ std::string CatchUp(DatabaseClient& client) {
     return own.asked && WhyBehind(own, goal).empty();
   };
   if (!PollBriefly([&] { return has_caught_up(client); })) {
+    std::vector<Endpoint> current;
     for (auto& [address, other] : others) {
-      if (!has_caught_up(other)) continue;
-      client.TurnTo(address);
-      break;
+      if (has_caught_up(other)) current.push_back(address);
     }
+    // Otherwise a Byzantine member could attract the command by claiming to be ahead.
+    if (std::ssize(current) > faults) client.TurnTo(current.front());
   }
   const Survey now(client);
   if (!now.own.asked) return "the node did not report its progress; retry";

@@ -136,6 +136,12 @@ TEST(LeaderlessTest, ABackupAtAnEmptiedNodeNamesTheSurvivor) {
                          "--addr=" + ToString(cluster->endpoint(1))})
                   .err,
               HasSubstr("node 4 is ahead of node 1"));
+  // After a restart it only claims to be ahead, as a Byzantine member could.
+  ASSERT_TRUE(cluster->Kill(4).ok() && cluster->Launch(4).ok());
+  ASSERT_TRUE(Eventually([&] { return cluster->Connect(4).ok(); }));
+  EXPECT_THAT(
+      RunDistdb({"backup", files.path() + "/c", "--dir=" + cluster->dir()}).err,
+      HasSubstr("may lack acknowledged writes"));
 }
 
 }  // namespace
