@@ -53,6 +53,10 @@ constexpr int kPingsMissed = 2;
 // whose link has only just broken waits, as it may break again.
 constexpr Duration kCalm = kSecond;
 
+// A link outlives the rotation of its peer's key by so many idle timeouts, a minute by default.
+// Meanwhile the operator reloads the other nodes.
+constexpr int kOldKeyTimeouts = 12;
+
 // Introductions that we have asked for and that are under way.
 constexpr size_t kIntroductionsMax = 8;
 
@@ -91,7 +95,10 @@ class Mesh : public PeerLinks, public Link::Owner {
   ~Mesh() override {
     loop_->Cancel(stand_aside_);
     loop_->Cancel(reroute_);
-    for (Peer& peer : peers_) loop_->Cancel(peer.redial);
+    for (Peer& peer : peers_) {
+      loop_->Cancel(peer.redial);
+      loop_->Cancel(peer.old_key);
+    }
   }
 
   absl::Status Start();
@@ -124,6 +131,7 @@ class Mesh : public PeerLinks, public Link::Owner {
     Backoff backoff;
     DialAddresses addresses;
     TimerId redial;
+    TimerId old_key;        // Closes a link whose key has been rotated.
     uint64_t dials = 0;     // What is found for an earlier one comes too late.
     bool locating = false;  // Its name is being looked up.
     PeerStats stats;
@@ -355,6 +363,18 @@ void Mesh::SetTls(std::shared_ptr<const TlsContext> tls) {
   DISTDB_CHECK(tls != nullptr && maker_.secured(),
                "links that are secured stay so");
   const bool has_same_pins = tls->pins() == maker_.tls().pins();
+  for (const NodeId node : up_) {
+    Peer& peer = PeerOf(node);
+    if (peer.old_key != TimerId() ||
+        tls->Find(maker_.tls().pins()[node.value()]) == node)
+      continue;
+    peer.old_key = loop_->AddTimer(
+        loop_->now() + kOldKeyTimeouts * options_.idle_timeout, [this, node] {
+          PeerOf(node).link.reset();
+          BecomeDown(node);
+          DialNow(node);
+        });
+  }
   maker_.SetTls(std::move(tls));
   if (has_same_pins) return;
   // These have checked the old pins, or will, and so may hold a retired key.
@@ -663,6 +683,7 @@ void Mesh::BecomeUp(NodeId node) {
 
 void Mesh::BecomeDown(NodeId node) {
   up_.Erase(node);
+  loop_->Cancel(std::exchange(PeerOf(node).old_key, TimerId()));
   claims_.End(node);
   PeerOf(node).stats.since = loop_->now();
   routes_.Hear(node, {});

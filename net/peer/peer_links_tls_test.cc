@@ -424,6 +424,20 @@ TEST_F(SecuredLinksTest, NewKeysReplaceOldOnesWithoutDroppingALink) {
   ASSERT_TRUE(RunUntil([&] { return AllUp(); }));
 }
 
+TEST_F(SecuredLinksTest, ALinkOutlivesItsKeyOnlyForAWhile) {
+  MakeNodes(2);
+  PeerLinksOptions options = OptionsFor(0);
+  options.ping_interval = 10 * kMillisecond;
+  options.idle_timeout = 200 * kMillisecond;
+  Start(0, std::move(options));
+  StartSecured(1);
+  ASSERT_TRUE(RunUntil([&] { return AllUp(); }));
+  keys_[1] = NewKey();
+  nodes_[0].links->SetTls(ContextOf(keys_[0]));
+  ASSERT_TRUE(RunUntil([&] { return Ended(0, LinkProblem::kWrongKey) >= 1; }));
+  EXPECT_TRUE(nodes_[0].observer.up.empty());
+}
+
 TEST_F(SecuredLinksTest, AnOldKeyIsRefusedOnceThereIsANewOne) {
   StartAll(2);
   PeerLinksOptions old = OptionsFor(1);
