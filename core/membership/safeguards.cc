@@ -37,7 +37,7 @@ absl::Status CheckRemoval(const ModeRow& mode, NodeId node,
         " down. Start or remove the nodes that are down first, or pass --yes"));
   }
   const int voters = cluster.voters.Without(node).size();
-  if (mode.faults_max(cluster.voters.size()) > 0 &&
+  if (!mode.IsBestEffort() && mode.faults_max(cluster.voters.size()) > 0 &&
       mode.faults_max(voters) == 0) {
     return absl::FailedPreconditionError(absl::StrCat(
         "with ", voters, voters == 1 ? " node" : " nodes", ", mode ", mode.name,
