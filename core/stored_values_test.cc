@@ -125,8 +125,8 @@ TEST_P(StoredValuesTest, AnUnreadableValueFailsTheCopyOfAnUnconfirmedTail) {
     void Exit() override { std::abort(); }
   } disk;
   ASSERT_TRUE(cluster_
-                  .Call(0, Write{{{MutationKind::kPut, "long",
-                                   std::string(1'000, 'v')}}})
+                  .Call(0, distdb::Write{{{MutationKind::kPut, "long",
+                                           std::string(1'000, 'v')}}})
                   .status.ok());
   const int leader = static_cast<int>(
       cluster_.replica(0).replicator().Leads()->leader->value());

@@ -201,12 +201,13 @@ class EpochsTest(unittest.TestCase):
         load = Load(cluster)
         with load.running():
             wait_for('writes', lambda: len(load.acknowledged_at) > 50)
-            cluster.change('add', 3)
+            for verb, node in ('add', 3), ('add', 4), ('remove', 4):
+                cluster.change(verb, node)
         load.check([1, 2, 3])
         cluster.kill(1)
         self.assertIn('--yes if they are dead for good', self.members('remove', '1').stderr)
         cluster.change('remove', 1, '--yes')
-        self.assertIn('Configuration 2 has nodes 2 and 3', cluster.last_words(COMMAND))
+        self.assertIn('Configuration 4 has nodes 2 and 3', cluster.last_words(COMMAND))
         for node in 2, 3:
             cluster.wait_for(node)
         load.check([2, 3])
