@@ -245,7 +245,7 @@ void Cluster::CopyConfig(const Node& node, const std::string& more) const {
 void Cluster::CopyMembersFile() const {
   const std::string members = TextOf(dir_ + "/members.current");
   for (const Node& node : nodes_) {
-    if (!members.empty() && !node.is_leaving)
+    if (!members.empty() && !node.is_leaving && node.gets_members_file)
       std::ofstream(node.dir + "/members.current") << members;
   }
 }
@@ -343,7 +343,8 @@ Node& Cluster::PickServer(Dice& dice) {
 }
 
 host::Process& Cluster::StartCommand(std::vector<std::string> words) {
-  words.push_back("--dir=" + dir_);
+  if (!absl::StartsWith(words.back(), "--dir="))
+    words.push_back("--dir=" + dir_);
   if (!root_password_.empty())
     words.insert(words.end(),
                  {"--user=root", "--password_file=" + dir_ + "/root-password"});

@@ -56,6 +56,7 @@ struct Node {
   bool is_told_to_stop = false;
   bool has_had_stuck_disk = false;  // A full or a hung one.
   bool is_corrupted = false;        // If it refuses its log, that is removed.
+  bool gets_members_file = true;  // Otherwise it learns of changes from peers.
   host::Process* process = nullptr;
   std::string earlier_output;  // Of its processes before that.
 };
@@ -82,6 +83,7 @@ class Cluster {
   void ShutDown();
 
   const std::string& dir() const { return dir_; }
+  host::Machine& operator_machine() const { return operator_machine_; }
   std::string ConfigPath(int id) const;
   // What `members` takes as --host; "" on loopback.
   std::string HostOf(const host::Machine& machine) const;
@@ -113,7 +115,7 @@ class Cluster {
   // A correct one that serves clients.
   Node& PickServer(Dice& dice);
 
-  // Starts `distdb` on the operator's machine, with --dir and what it takes to sign in.
+  // Starts `distdb` on the operator's machine, with credentials, and --dir unless that comes last.
   host::Process& StartCommand(std::vector<std::string> words);
   host::Process& StartLocalCommand(const std::vector<std::string>& words);
 

@@ -80,6 +80,9 @@ void Operator::RunProcedures(bool has_healed) {
 }
 
 void Operator::Carry(Act act) {
+  if (!plan_.has_log() &&
+      (act == Act::kAdd || act == Act::kReplace || act == Act::kRemove))
+    return epochs_.Run(act, dice_.For("epoch"));
   switch (act) {
     case Act::kLead:
       return Lead();
@@ -123,6 +126,7 @@ void Operator::Carry(Act act) {
 
 const host::Process& Operator::Run(const Words& words, bool may_kill) {
   host::Process& command = cluster_.StartCommand(words);
+  command_ = &command;
   Time deadline = host_.now() + kCommandTimeMax;
   if (may_kill && dice_.OneIn(4)) {
     command.calls_left =
@@ -149,6 +153,17 @@ const host::Process& Operator::Run(const Words& words, bool may_kill) {
               is_killed ? "(is killed)"
                         : absl::StrCat("(exits with ", *command.status, ")"));
   return command;
+}
+
+void Operator::SignalCommand(int signal) {
+  if (command_ != nullptr && command_->is_alive())
+    host_.Signal(*command_, signal);
+}
+
+host::Machine& Operator::ProvideMachine(bool votes) {
+  next_machine_ = &cluster_.NewMachine();
+  next_votes_ = votes;
+  return *next_machine_;
 }
 
 void Operator::Insist(const Words& words,
@@ -216,8 +231,7 @@ void Operator::LookAround() {
 }
 
 void Operator::Add(bool votes) {
-  next_machine_ = &cluster_.NewMachine();
-  next_votes_ = votes;
+  ProvideMachine(votes);
   Words words{"members", "add", "--yes"};
   if (!next_votes_) words.push_back("--observer");
   if (const std::string host = cluster_.HostOf(*next_machine_); !host.empty())
@@ -267,8 +281,7 @@ void Operator::Replace() {
   Node& old = *cluster_.Pick(dice_, [this](const Node& node) {
     return plan_.Has(Act::kByzantine) ? node.is_byzantine : node.votes;
   });
-  next_machine_ = &cluster_.NewMachine();
-  next_votes_ = true;
+  ProvideMachine(/*votes=*/true);
   Words words{"members", "replace", absl::StrCat(old.id), "--yes"};
   const std::string host = cluster_.HostOf(*next_machine_);
   if (!host.empty()) words.push_back("--host=" + host);

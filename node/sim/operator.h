@@ -13,6 +13,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "node/sim/cluster.h"
+#include "node/sim/epoch_changes.h"
 #include "node/sim/plan.h"
 #include "node/sim/story.h"
 #include "sim/host/host.h"
@@ -42,7 +43,13 @@ class Operator {
               const std::function<bool()>& is_done = nullptr);
   void InsistOnBackup(const Words& words);
   void SetDice(Dice dice) { dice_ = dice; }
+  // Does nothing unless Run has a command running.
+  void SignalCommand(int signal);
+  // The next node that a command writes files for is started there.
+  host::Machine& ProvideMachine(bool votes);
+  void AwaitFaultsOf(const Node& held);
   void Add(bool votes);
+  void CheckEpochChanges() { epochs_.Check(); }
   // Each node whose certificate was renewed must come to serve the new one.
   void CheckCertificates();
 
@@ -57,7 +64,6 @@ class Operator {
   void LookAround();
   void Replace();
   void Remove();
-  void AwaitFaultsOf(const Node& held);
   void BackUp();
   void Undo();
   void Compact();
@@ -70,8 +76,10 @@ class Operator {
   Cluster& cluster_;
   host::Host& host_;
   Story& story_;
+  EpochChanges epochs_{plan_, this, &cluster_, &host_, &story_};
   Dice dice_{0};
-  int files_ = 0;  // For their names, and those of keys.
+  host::Process* command_ = nullptr;  // The last one of Run.
+  int files_ = 0;                     // For their names, and those of keys.
   // Where a node is started for which a command has written the files, and whether it is to vote.
   host::Machine* next_machine_ = nullptr;
   bool next_votes_ = false;

@@ -161,11 +161,13 @@ bool UsesTolerance(Act act) {
 }
 
 bool Fits(Act act, const Plan& plan) {
-  // It is the Byzantine voter that is replaced.
-  const auto conflicts = [act](Act other) {
-    return UsesTolerance(other) &&
-           !(act == Act::kReplace && other == Act::kByzantine) &&
-           !(act == Act::kByzantine && other == Act::kReplace);
+  // It is the Byzantine voter that is replaced, or in bracha removed.
+  const auto evicts = [&](Act each) {
+    return each == Act::kReplace || (each == Act::kRemove && !plan.has_log());
+  };
+  const auto conflicts = [&](Act other) {
+    return UsesTolerance(other) && !(evicts(act) && other == Act::kByzantine) &&
+           !(act == Act::kByzantine && evicts(other));
   };
   if (UsesTolerance(act) &&
       std::ranges::any_of(plan.actions, conflicts, &Action::act))
@@ -179,15 +181,15 @@ bool Fits(Act act, const Plan& plan) {
       return ToleratesAFault(plan) && plan.mode != Mode::kRaft &&
              !has_first_format;
     case Act::kReplace:
-      return ToleratesAFault(plan) && plan.has_log();
+      return plan.has_log() ? ToleratesAFault(plan) : plan.voters > 1;
     case Act::kRemove:
-      return plan.has_log() && plan.voters > 1;
-    case Act::kAdd:
+      return plan.voters > 1;
     case Act::kBystander:
     case Act::kRestore:
       return plan.has_log() && !plan.Has(act);
     case Act::kSurvivor:
       return ToleratesAFault(plan) && !plan.Has(act);
+    case Act::kAdd:
     case Act::kReload:
       return !plan.Has(act);
     case Act::kLead:
@@ -211,6 +213,22 @@ bool Fits(Act act, const Plan& plan) {
   }
 }
 
+// Modes without a log lack many procedures, and change their members instead.
+Act InMode(Act act, const Plan& plan) {
+  if (plan.has_log()) return act;
+  switch (act) {
+    case Act::kLead:
+    case Act::kUpgrade:
+      return Act::kAdd;
+    case Act::kUndo:
+      return Act::kReplace;
+    case Act::kCompact:
+      return Act::kRemove;
+    default:
+      return act;
+  }
+}
+
 void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
   // Swarm testing: each seed does without half of the kinds, so the others meet more often.
   const uint64_t left_out =
@@ -221,8 +239,8 @@ void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
         {.decision = Decision::kClusterAction, .occurrence = i}, kAnyAnswer);
     Dice dice(answer);
     const uint64_t kind = dice.Below(kActs + std::size(kFavouredActs));
-    const Act act =
-        kind < kActs ? static_cast<Act>(kind) : kFavouredActs[kind - kActs];
+    const Act act = kind < kActs ? InMode(static_cast<Act>(kind), plan)
+                                 : kFavouredActs[kind - kActs];
     if (answer == 0 || (left_out >> kind & 1) != 0 || !Fits(act, plan))
       continue;
     // A Byzantine node begins early, so that it meets the other faults.
@@ -314,45 +332,26 @@ void Schedule(Plan& plan) {
 }  // namespace
 
 std::vector<absl::string_view> ActNames() {
-  return {"crash",
-          "crash at a call",
-          "power failure",
-          "restart",
-          "pause",
-          "isolation",
-          "cut link",
-          "reset connections",
-          "clock jump",
-          "full disk",
-          "hung disk",
-          "failed fsync",
-          "full memory",
-          "stranger",
-          "impostor",
-          "lost disk",
-          "corrupted log",
-          "Byzantine node",
-          "status",
-          "lead",
-          "members add",
-          "members replace",
-          "members remove",
-          "upgrade",
-          "grant",
-          "backup",
-          "undo",
-          "compaction",
-          "renewal",
-          "move",
-          "revocation",
-          "reload",
-          "bystander",
-          "lone survivor",
-          "restore",
-          "killed command",
-          "burst",
-          "lost quorum",
-          "node stays down",
+  return {"crash",          "crash at a call",
+          "power failure",  "restart",
+          "pause",          "isolation",
+          "cut link",       "reset connections",
+          "clock jump",     "full disk",
+          "hung disk",      "failed fsync",
+          "full memory",    "stranger",
+          "impostor",       "lost disk",
+          "corrupted log",  "Byzantine node",
+          "status",         "lead",
+          "members add",    "members replace",
+          "members remove", "upgrade",
+          "grant",          "backup",
+          "undo",           "compaction",
+          "renewal",        "move",
+          "revocation",     "reload",
+          "bystander",      "lone survivor",
+          "restore",        "killed command",
+          "members cancel", "burst",
+          "lost quorum",    "node stays down",
           "disk stays full"};
 }
 

@@ -63,7 +63,9 @@ enum class Act : uint8_t {
   kBystander,
   kSurvivor,
   kRestore,
-  kKilledCommand,  // It is only counted.
+  // These two are only counted.
+  kKilledCommand,
+  kCancel,
   // The faults that only runs under load have.
   kBurst,
   kLostQuorum,

@@ -115,6 +115,7 @@ class World {
     faults_.AwaitHealing();
     if (plan_.has_load()) load_.AwaitRecoveryAndCheck();
     workload_.Stop();
+    operator_.CheckEpochChanges();
     for (const Node* const node :
          cluster_.Nodes([](const Node& each) { return !each.is_byzantine; }))
       AwaitService(*node);

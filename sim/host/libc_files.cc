@@ -131,7 +131,10 @@ int link(const char* from, const char* to) noexcept {
 }
 
 int rename(const char* from, const char* to) noexcept {
-  CountCall();
+  DISTDB_SIMULATED(rename, from, to);
+  const Machine& machine = host->self().machine;
+  if (machine.on_rename != nullptr) machine.on_rename(to);
+  host->CountCall();
   return DISTDB_REAL(rename)(from, to);
 }
 

@@ -47,6 +47,8 @@ struct Machine {
   // It carries what is sent to other machines that have an uplink, which may be the same one.
   std::shared_ptr<Throttle> uplink;
   Duration cpu_byte_time = 0;  // See Host::Compute.
+  // If set, its processes call it before each rename(), with the new name.
+  std::function<void(absl::string_view)> on_rename;
 };
 
 struct Process;
