@@ -39,7 +39,8 @@ std::string WhenClaimed(const ModeRow& mode, Property property) {
   }
   Plan plan;
   plan.config.mode = mode.mode;
-  return Claims(plan, property) ? "always" : "–";
+  if (Claims(plan, property)) return "always";
+  return MayClaim(mode, property) ? "`--changes`" : "–";
 }
 
 std::string ClaimsOfModes() {

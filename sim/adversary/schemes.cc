@@ -92,7 +92,7 @@ Timestamp Schemes::DrawStamp(const InstanceId& id, uint32_t which) {
 
 Scheme& Schemes::BeginNext(NodeId liar) {
   Seq& last = last_seq_[liar];
-  ++last;
+  last = std::max(last, stage_.plan().config.start) + 1;
   Scheme& scheme = Find(stage_.IdOf(liar, last));
   // What others may already have voted for in it, on some other lie, is not
   // what it says now.

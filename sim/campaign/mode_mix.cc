@@ -9,6 +9,7 @@
 #include "core/modes.h"
 #include "sim/checkers/claims.h"
 #include "sim/observe/verdict.h"
+#include "sim/plan/changes.h"
 
 namespace distdb::sim {
 
@@ -34,7 +35,11 @@ ModeMix::ModeMix(const RunOptions& options) {
     variant.mode = row.mode;
     for (const bool changes : {false, true}) {
       for (const bool etcd : {false, true}) {
-        if (!fits(changes, options.changes, Property::kChangesEnd) ||
+        const bool fits_changes =
+            HasEpochs(row.mode)
+                ? changes == options.changes
+                : fits(changes, options.changes, Property::kChangesEnd);
+        if (!fits_changes ||
             !fits(etcd, options.etcd, Property::kEtcdWatches)) {
           continue;
         }
@@ -47,6 +52,9 @@ ModeMix::ModeMix(const RunOptions& options) {
         variants_.insert(variants_.end(), etcd ? 1 : kWeightWithoutEtcd,
                          variant);
         if (may_tamper && !etcd) variants_.back().tamper = true;
+        // Only one of them, since epoch changes leave many properties unchecked.
+        if (HasEpochs(row.mode) && !options.overload && options.claims.empty())
+          variants_[variants_.size() - kWeightWithoutEtcd].changes = true;
       }
     }
   }

@@ -8,6 +8,7 @@
 #include "core/check.h"
 #include "sim/checkers/claims.h"
 #include "sim/observe/fault_counters.h"
+#include "sim/plan/changes.h"
 
 namespace distdb::sim {
 namespace {
@@ -27,6 +28,9 @@ bool HasFault(const ModeRow& row, size_t index) {
     return row.mode == Mode::kBracha;
   if (is_among({kAmnesia, kRefusedLog, kLiedFsync, kFailedRead}))
     return row.survives_lost_disks;
+  if (HasEpochs(row.mode) &&
+      is_among({kMembersChange, kInterruptedCommand, kCommandLie}))
+    return fault != kCommandLie || row.survives_liars;
   if (is_among({kIntruder, kCommandLie})) return row.mode == Mode::kOrdered;
   if (is_among({kHungDisk, kBridge, kMembersChange, kOldMachine,
                 kInterruptedCommand, kOutlivedRestart, kHours, kDamagedValue}))

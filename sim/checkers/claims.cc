@@ -70,6 +70,14 @@ bool IsOfMembers(Property property) {
          property == Property::kChangesEnd;
 }
 
+// The other checkers assume fixed members, and streams that begin at 1.
+bool IsCheckedAcrossEpochs(Property property) {
+  using enum Property;
+  return IsOfMembers(property) || property == kNoLoss ||
+         property == kAgreement || property == kConvergence ||
+         property == kLiveness || property == kNoFalseConviction;
+}
+
 // Whether its checker looks at keys and their values.
 bool IsOfKeys(Property property) {
   switch (property) {
@@ -90,6 +98,10 @@ bool Claims(const Plan& plan, Property property) {
   if (property == Property::kCrash || property == Property::kHang ||
       property == Property::kNondeterminism) {
     return true;
+  }
+  if (HasEpochChanges(plan)) {
+    return IsCheckedAcrossEpochs(property) &&
+           (RowOf(plan.config.mode).survives_liars || plan.liars.empty());
   }
   const std::vector<Property>& also = plan.also_claimed;
   if (std::find(also.begin(), also.end(), property) != also.end()) return true;
@@ -130,13 +142,14 @@ PropertySet CheckedProperties(const Plan& plan) {
         (property != Property::kWithinQuota ||
          !LastRoster(plan).grants.empty()) &&
         (property != Property::kNoEarlyExpiry || HasTrueClocks(plan)) &&
-        CheckClaim(plan.config.mode, property).ok();
+        (HasEpochChanges(plan) || CheckClaim(plan.config.mode, property).ok());
   }
   return checked;
 }
 
 bool MayClaim(const ModeRow& mode, Property property) {
   return FindClaim(mode, property) != nullptr ||
+         (HasEpochs(mode.mode) && IsCheckedAcrossEpochs(property)) ||
          property == Property::kNondeterminism;
 }
 
@@ -166,6 +179,10 @@ absl::Status CheckClaim(Mode mode, Property property) {
   if (IsOfMembers(property) && FindClaim(row, property) == nullptr) {
     lacks = "does not support reconfiguration";
   }
+  if (property == Property::kNoLoss) lacks = "has no epochs";
+  if (HasEpochs(mode) &&
+      (IsOfMembers(property) || property == Property::kNoLoss))
+    lacks = "has fixed members without --changes";
   if (row.clients != nullptr && IsOfKeys(property)) {
     lacks = "has no key-value clients";
   }

@@ -369,6 +369,16 @@ enum class Decision : uint16_t {
   kTamperers = 436,
   kOverload = 437,
 
+  kEpochPlan = 440,
+  kEpochHardness = 441,
+  kEpochCommand = 442,
+  kEpochQuery = 443,
+  kEpochRelay = 444,
+  kEpochRestart = 445,
+  kEpochFault = 446,
+  kEpochRequest = 447,
+  kEpochLie = 448,
+
   // Of the simulator of whole nodes (node/sim/plan.cc).
   kClusterSetting = 500,
   kClusterAction = 501,

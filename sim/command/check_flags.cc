@@ -9,6 +9,7 @@
 #include "core/modes.h"
 #include "sim/campaign/mode_mix.h"
 #include "sim/checkers/claims.h"
+#include "sim/plan/changes.h"
 #include "sim/trace/tracer.h"
 
 namespace distdb::sim {
@@ -245,7 +246,13 @@ absl::Status CheckTamper(const Flags& flags) {
 absl::Status CheckClaimsOf(const RunOptions& options) {
   // Of the modes that seeds draw the default can be held to most.
   const Mode mode = options.mode.value_or(Config().mode);
-  if (options.changes && !CheckClaim(mode, Property::kChangesEnd).ok()) {
+  if (options.changes && HasEpochs(mode) && !options.claims.empty()) {
+    return absl::InvalidArgumentError(
+        "--claim: no further property can be checked across the epochs of "
+        "bracha and broadcast; omit --claim or --changes");
+  }
+  if (options.changes && !HasEpochs(mode) &&
+      !CheckClaim(mode, Property::kChangesEnd).ok()) {
     return absl::InvalidArgumentError(
         absl::StrCat("--changes: mode ", RowOf(mode).name,
                      " does not support reconfiguration; pass --mode=raft or "

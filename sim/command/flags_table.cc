@@ -137,7 +137,7 @@ constexpr FlagRow<Flags> kFlags[] = {
     {"hours", "N", "slow runs: inject faults for N virtual hours",
      &Fill<Number<1, 24>, &Flags::run, &RunOptions::hours>, kShape,
      &Print<&Flags::run, &RunOptions::hours>},
-    {"changes", "", "raft, ordered: add and remove members",
+    {"changes", "", "add, replace and remove members",
      &Fill<Switch, &Flags::run, &RunOptions::changes>, kShape,
      &Print<&Flags::run, &RunOptions::changes>},
     {"etcd", "",

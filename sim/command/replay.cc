@@ -7,14 +7,17 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "sim/checkers/claims.h"
 #include "sim/choice/tape_text.h"
 #include "sim/command/answers.h"
 #include "sim/command/program.h"
 #include "sim/narration/terminal.h"
 #include "sim/narration/violation_mark.h"
 #include "sim/observe/describe.h"
+#include "sim/plan/changes.h"
 #include "sim/plan/describe_plan.h"
 #include "sim/run/hash_trail.h"
 #include "sim/run/run.h"
@@ -102,6 +105,16 @@ std::optional<ViolationMark> MarkOf(Answers& answers, const Flags& flags) {
   return locator.Locate(answers.Run(flags.run, observers).violation);
 }
 
+std::string DescribeUnchecked(const Plan& plan) {
+  std::vector<absl::string_view> names;
+  for (const Property property : AllProperties()) {
+    if (MayClaim(RowOf(plan.config.mode), property) && !Claims(plan, property))
+      names.push_back(PropertyName(property));
+  }
+  return absl::StrCat("not checked across epochs: ", absl::StrJoin(names, ", "),
+                      "\n");
+}
+
 int Refuse(const absl::Status& why) {
   std::fprintf(stderr, "sim: %s\n", std::string(why.message()).c_str());
   return 2;
@@ -175,6 +188,7 @@ int ReplaySeed(const Flags& flags) {
                        "; --claim=", PropertyName(result.known->property),
                        " makes that a failure\n"));
   }
+  if (HasEpochChanges(plan)) Print(DescribeUnchecked(plan));
   Print(answers.TellNotApplied());
   Print(absl::StrCat(answers.name(), " events=", result.events,
                      " hash=", result.hash, answers.Suffix(),

@@ -19,6 +19,7 @@
 #include "sim/mutants/registry.h"
 #include "sim/narration/lanes.h"
 #include "sim/narration/terminal.h"
+#include "sim/plan/changes.h"
 #include "sim/run/write_file.h"
 #include "sim/scenario/load.h"
 #include "sim/scenario/run.h"
@@ -234,6 +235,10 @@ int ShrinkCommand(const Flags& flags) {
   // That takes up to minutes, and what it finds would be lost.
   if (const absl::Status out = CheckOut(flags.out); !out.ok()) {
     return Refuse(out.message());
+  }
+  if (HasEpochChanges(source.scenario.plan)) {
+    std::fputs("sim: shrink: scenarios cannot express epoch changes\n", stderr);
+    return ShrinkByTape(flags, source);
   }
   if (!flags.out.empty()) {
     source.scenario.name = NameOfFile(flags.out);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/replica.h"
+#include "sim/choice/about.h"
 #include "sim/narration/phrases.h"
 #include "sim/narration/raft_phrases.h"
 #include "sim/observe/describe.h"
@@ -384,6 +385,10 @@ void Transcript::OnIncident(Time at, NodeId node, Incident incident,
                             Duration by) {
   if (!focus_.Shows(node) || !IsCovered(at)) return;
   Line(at, absl::StrCat(Describe(node), " ", IncidentPhrase(incident, by)));
+}
+
+void Transcript::OnEpochChange(Time at, NodeId node, absl::string_view text) {
+  if ((node == kNobody || focus_.Shows(node)) && IsCovered(at)) Line(at, text);
 }
 
 void Transcript::OnHeal(Time at) {

@@ -69,6 +69,7 @@ class Transcript : public Observer {
                    bool one_way) override;
   void OnIncident(Time at, NodeId node, Incident incident,
                   Duration by) override;
+  void OnEpochChange(Time at, NodeId node, absl::string_view text) override;
   void OnHeal(Time at) override;
 
   // The text so far; every line ends with a newline.

@@ -13,6 +13,7 @@ void Observer::OnCrash(Time, NodeId, Token) {}
 void Observer::OnFsync(Time, NodeId, Token) {}
 void Observer::OnPartition(Time, NodeSet, NodeSet, bool, bool) {}
 void Observer::OnIncident(Time, NodeId, Incident, Duration) {}
+void Observer::OnEpochChange(Time, NodeId, absl::string_view) {}
 void Observer::OnHeal(Time) {}
 void Observer::OnTampered(const Message&, const Message&) {}
 void Observer::OnEnd() {}

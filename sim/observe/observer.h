@@ -123,6 +123,8 @@ class Observer {
                            bool one_way);
   // `by`: how far a wall clock jumps, and else 0.
   virtual void OnIncident(Time at, NodeId node, Incident incident, Duration by);
+  // A step of an epoch change, as a sentence. `node` is kNobody for the operator's steps.
+  virtual void OnEpochChange(Time at, NodeId node, absl::string_view text);
   // From now on there are no faults from outside; see Plan::heal_at.
   virtual void OnHeal(Time at);
   // The adversary has made `lie` of `original`. Its transmission follows, now or later.

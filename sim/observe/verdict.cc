@@ -126,6 +126,8 @@ absl::string_view PropertyName(Property property) {
       return "WithinQuota";
     case Property::kNotCensored:
       return "NotCensored";
+    case Property::kNoLoss:
+      return "NoLoss";
     case Property::kTrueHistory:
       return "TrueHistory";
     case Property::kOneLogPerView:

@@ -78,6 +78,7 @@ enum class Property : uint8_t {
   kAuthorized = 64,
   kWithinQuota = 65,
   kNotCensored = 66,
+  kNoLoss = 67,  // checkers/epoch_history.h
 };
 
 inline constexpr Property kAllProperties[] = {Property::kAgreement,
@@ -133,7 +134,8 @@ inline constexpr Property kAllProperties[] = {Property::kAgreement,
                                               Property::kAuthenticProofs,
                                               Property::kAuthorized,
                                               Property::kWithinQuota,
-                                              Property::kNotCensored};
+                                              Property::kNotCensored,
+                                              Property::kNoLoss};
 
 // "Agreement", …: what `FAIL … property=` prints.
 absl::string_view PropertyName(Property property);

@@ -82,6 +82,14 @@ bool HasChanges(const Plan& plan) {
   return !plan.config.members.empty() || !ChangesOf(plan).empty();
 }
 
+bool HasEpochs(Mode mode) {
+  return mode == Mode::kBracha || mode == Mode::kBroadcast;
+}
+
+bool HasEpochChanges(const Plan& plan) {
+  return HasEpochs(plan.config.mode) && !plan.config.members.empty();
+}
+
 void Roster::Apply(const Change& change) {
   if (change.what == What::kRemove) {
     voters.Erase(change.node);

@@ -19,6 +19,9 @@ namespace distdb::sim {
 std::vector<Change> ChangesOf(const Plan& plan);
 // Whether the run needs to know keys and lists of members.
 bool HasChanges(const Plan& plan);
+// Whether the mode changes its members by ending an epoch (core/epoch/README.md).
+bool HasEpochs(Mode mode);
+bool HasEpochChanges(const Plan& plan);
 
 struct Roster {
   NodeSet voters;

@@ -65,7 +65,8 @@ std::string DescribeCore(const Plan& plan) {
     absl::StrAppend(&text, ", excluding ", Describe(out.node), " (",
                     kHows[static_cast<size_t>(out.how)], ")");
   }
-  if (const std::optional<NodeSet> voters = FindTooFaulty(plan)) {
+  if (const std::optional<NodeSet> voters = FindTooFaulty(plan);
+      voters.has_value() && !HasEpochChanges(plan)) {
     absl::StrAppend(&text, "; ", (*voters & FaultyOf(plan)).size(),
                     " faulty nodes exceed f");
   }

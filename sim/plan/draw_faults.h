@@ -86,6 +86,8 @@ void DrawBudgets(Drawer& draw);
 // Who comes and goes. It adds numbers, so it comes after who fails and before all that is drawn
 // for each node. `may_bring_liars`: nobody has said how many liars there are.
 void DrawChanges(Drawer& draw, bool may_bring_liars);
+// The same for modes with epochs. It may also lengthen the fault phase.
+void DrawEpochChanges(Drawer& draw, bool may_bring_liars);
 // When the machines of these changes start, who is cut off meanwhile, and who is asked to lead.
 void DrawAroundChanges(Drawer& draw);
 // Each needs what the ones before it have drawn, and `active`.

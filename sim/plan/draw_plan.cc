@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "core/modes.h"
+#include "sim/plan/changes.h"
 #include "sim/plan/draw_faults.h"
 
 namespace distdb::sim {
@@ -31,8 +32,11 @@ class PlanDrawer : private Drawer {
     DrawHours();
     DrawRaftFormat();
     const bool has_grants = DrawProtocol();
-    if (options_.changes) {
-      DrawChanges(*this, !LiarsOf(options_, /*f=*/0).has_value());
+    const bool may_bring_liars = !LiarsOf(options_, /*f=*/0).has_value();
+    if (ChangesEpochs()) {
+      DrawEpochChanges(*this, may_bring_liars);
+    } else if (options_.changes) {
+      DrawChanges(*this, may_bring_liars);
     }
     if (has_grants) DrawGrants(*this);
     DrawLinger();
@@ -55,13 +59,19 @@ class PlanDrawer : private Drawer {
     // Only then is NoEarlyExpiry checked.
     if (plan.corners && is_quiet && !plan.liars.empty()) MakeClocksTrue();
     DrawLeaders(*this);
-    if (options_.changes) DrawAroundChanges(*this);
+    if (options_.changes && !ChangesEpochs()) DrawAroundChanges(*this);
     if (options_.rare_events) DrawRareEvents();
     if (options_.rare_events && plan.corners) DrawKnobs(*this);
     if (options_.rare_events && plan.corners) DrawStoredValues();
     if (!lasts_hours_) DrawTimeOut(*this);
     if (options_.etcd) DrawEtcdFaults();
     DrawRequests(*this, options_);
+    if (ChangesEpochs()) {
+      // Requests need not succeed until the last change is done (world/epoch_operator.h).
+      plan.ask_again_after = 0;
+      plan.load = {};
+      plan.final_writes = false;
+    }
     DrawLaterLimits(*this);
     DrawLies();
     DrawAdversaries(*this);
@@ -70,6 +80,10 @@ class PlanDrawer : private Drawer {
   }
 
  private:
+  bool ChangesEpochs() const {
+    return options_.changes && HasEpochs(plan.config.mode);
+  }
+
   void DrawCluster() {
     Config& config = plan.config;
     const uint64_t size = Choose(Decision::kNodes, kSmallOnes + kLargeOnes);
@@ -131,6 +145,11 @@ class PlanDrawer : private Drawer {
     static constexpr int kWithLeader[] = {3, 3, 5, 3, 3, 4, 5, 3,
                                           3, 1, 5, 3, 2, 6, 3, 7};
     const size_t which = size % std::size(kSmall);
+    static constexpr int kWithEpochs[] = {4, 4, 4, 5, 6, 7, 1, 2,
+                                          3, 4, 4, 4, 5, 5, 2, 3};
+    if (ChangesEpochs() && LiarsOf(options_, /*f=*/1).value_or(0) == 0 &&
+        !options_.tamper)
+      return kWithEpochs[which];
     // It takes four nodes to survive a liar.
     if (HasLeader() && !RowOf(plan.config.mode).survives_liars) {
       return kWithLeader[which];
@@ -221,7 +240,8 @@ class PlanDrawer : private Drawer {
   void DrawShares() {
     Config& config = plan.config;
     if (config.mode == Mode::kBroadcast) {
-      config.bracha.transfers = Choose(Decision::kTransfers, 2) == 1;
+      config.bracha.transfers =
+          Choose(Decision::kTransfers, 2) == 1 || ChangesEpochs();
       // With less, who is away has to take ranges of keys.
       const int64_t share = OneOf(Decision::kRetainedBytes,
                                   {1 << 28, 1 << 28, 200, 400, 1'000, 4'000});
@@ -237,7 +257,8 @@ class PlanDrawer : private Drawer {
     if (share != kAmple) share *= 2 * (int64_t{config.window} + 1);
     // Transfers mend much else, so half of the runs have none. There a member that
     // stays away, or does not say how far it is, would fill the shares for good.
-    config.bracha.transfers = Choose(Decision::kTransfers, 2) == 1;
+    config.bracha.transfers =
+        Choose(Decision::kTransfers, 2) == 1 || ChangesEpochs();
     if (Choose(Decision::kDecidesEarly, 2) == 1) {
       config.bracha.early = bracha::Early::kWhereMostDo;
     }
@@ -299,6 +320,7 @@ class PlanDrawer : private Drawer {
 
   // In some seeds even short values stay in the log, which is cut and cleaned often.
   void DrawStoredValues() {
+    if (ChangesEpochs()) return;
     Config& config = plan.config;
     const bool may_switch = config.mode == Mode::kRaft && !options_.changes;
     if ((!may_switch && !options_.changes &&

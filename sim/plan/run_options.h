@@ -48,7 +48,7 @@ struct RunOptions {
   std::string mutant;
   // Properties that runs are held to although their mode does not claim them.
   std::vector<Property> claims;
-  // The members change, in a mode that claims ChangesEnd. `nodes` are there first.
+  // The members change. `nodes` are there first.
   bool changes = false;
   // The etcd service and its clients run, too, on the timers of a real node.
   bool etcd = false;

@@ -92,6 +92,13 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
   const auto add = [&](Property property, auto make) {
     if (Claims(plan, property)) checkers_.push_back(make());
   };
+  if (HasEpochChanges(plan)) {
+    // The world's EpochOperator checks the other properties.
+    checkers_.push_back(
+        std::make_unique<NoFalseConviction>(population, verdict));
+    world->AddChecker(checkers_.back().get());
+    return;
+  }
   add(Property::kAgreement,
       [&] { return std::make_unique<Agreement>(population, verdict); });
   add(Property::kIntegrity,

@@ -270,6 +270,11 @@ void CheckChanges(const Place& place, const scenario::Scenario& text,
     reader.Fail(changes.empty() ? place.Error("members", 0, why)
                                 : place.Error("action", changes[number], why));
   };
+  if (HasEpochs(plan.config.mode)) {
+    return fail(0,
+                "scenarios cannot express epoch changes; use RAFT or ORDERED, "
+                "or `sim fuzz --changes`");
+  }
   if (!Claims(plan, Property::kChangesEnd)) {
     return fail(
         0, "this mode does not support reconfiguration; use RAFT or ORDERED");

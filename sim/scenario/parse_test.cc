@@ -203,8 +203,8 @@ std::vector<Bad> BadClustersAndExpectations() {
   return {
       After("ChangeInModeBracha",
             "action { when: \"1ms\" change { what: REMOVE node: \"p1\" } }",
-            "file:5:1: this mode does not support reconfiguration; use RAFT or "
-            "ORDERED"),
+            "file:5:1: scenarios cannot express epoch changes; use RAFT or "
+            "ORDERED, or `sim fuzz --changes`"),
       After("LeadInModeBracha",
             "action { when: \"1ms\" lead { node: \"p1\" } }",
             "file:5:1: this mode has no leader; use RAFT or ORDERED"),

@@ -8,6 +8,7 @@
 #include "core/mix.h"
 #include "gtest/gtest.h"
 #include "sim/campaign/mode_mix.h"
+#include "sim/plan/changes.h"
 #include "sim/scenario/parse.h"
 #include "sim/scenario/run.h"
 #include "sim/scenario/write.h"
@@ -40,6 +41,8 @@ TEST(ConversionTest, EveryRunOfEveryModeConverts) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     const RunOptions& options = mix.OptionsOf(seed);
+    // Scenarios cannot express epoch changes.
+    if (options.changes && HasEpochs(*options.mode)) continue;
     StepHash drawn;
     Observer* const of_drawn[] = {&drawn};
     RunSeed(seed, options, of_drawn);

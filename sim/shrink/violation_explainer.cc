@@ -147,6 +147,9 @@ constexpr PropertyStatement kPropertyStatements[] = {
     {Property::kChangesEnd,
      "each reconfiguration is carried out as requested, and eventually "
      "applied by every running member"},
+    {Property::kNoLoss,
+     "across epochs, no delivered write is lost and no deleted key returns, "
+     "except by a Byzantine member's writes"},
     {Property::kConfigurationIsInLog,
      "a node counts quorums by the latest membership configuration in "
      "its log"},

@@ -55,6 +55,7 @@ class Agenda {
     kOffer,        // the open-loop clients send their next write
     kOfferedWrite,  // or its cancellation reaches node; number: as OpenLoop counts
     kAdmit,         // node admits or refuses the writes that wait
+    kCallback,      // at node, or kNobody; number: as EpochWorld counts
   };
 
   // Small, because many are under way: it names what is large.

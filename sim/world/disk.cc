@@ -1,6 +1,7 @@
 #include "sim/world/disk.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/check.h"
 #include "core/fields.h"
@@ -108,6 +109,12 @@ void Disk::Forget(size_t count) {
   if (discarded_ > 0) count = 0;
   Truncate(count);
   if (bytes_ != nullptr) bytes_->Replace(records());
+}
+
+void Disk::Replace(std::vector<Record> records) {
+  Truncate(0);
+  records_ = std::move(records);
+  Forget(records_.size());
 }
 
 void Disk::Truncate(size_t count) {

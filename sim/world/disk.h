@@ -91,6 +91,8 @@ class Disk {
   // where some had been discarded, because a replica needs the snapshot that
   // took their place. Between processes.
   void Forget(size_t count);
+  // Between processes: the log is now these durable records.
+  void Replace(std::vector<Record> records);
 
   // From now on, and before any record, keeps bytes, too.
   void KeepBytes(NodeId node, const ByteLog::Options& options) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "core/held_back.h"
 #include "core/node_set.h"
@@ -30,6 +31,8 @@ struct Host {
   NodeSigner signer;
   // Null while the node is down, and for liars.
   std::unique_ptr<Replica> replica = nullptr;
+  // In runs with epoch changes, it starts with this instead of Plan::config.
+  std::optional<Config> epoch_config = {};
   bool died = false;  // For good.
 
   Disk disk = {};

@@ -8,6 +8,9 @@
 #define DISTDB_SIM_WORLD_LIARS_H_
 
 #include <cstdint>
+#include <map>
+#include <memory>
+#include <utility>
 
 #include "core/message.h"
 #include "core/types.h"
@@ -30,6 +33,10 @@ class Liars {
   // Call once `traffic` is built. In some runs the coalition then sees all messages.
   void MaybeEavesdrop();
 
+  // With epoch changes, each epoch has a coalition of its own. The next channel of `liar` to
+  // `peer` belongs to that of `config`.
+  void SetEpoch(NodeId liar, NodeId peer, const Config& config);
+
   // The next instance of `liar`'s own stream is to begin.
   void HandleTurn(NodeId liar);
   // A message of `from` has reached `liar`.
@@ -44,12 +51,24 @@ class Liars {
   void Say(NodeId liar, NodeId to, Traffic::Slot slot);
 
  private:
+  struct OfEpoch {
+    Plan plan;
+    std::unique_ptr<Driver> driver;
+    std::unique_ptr<Chooser> chooser;
+    std::unique_ptr<Coalition> coalition;
+  };
+
+  Coalition& CoalitionOf(NodeId liar, NodeId peer) {
+    return by_channel_.empty() ? coalition_ : *by_channel_.at({liar, peer});
+  }
   // Puts on the agenda what the coalition wants to say, and to be woken.
-  void Schedule();
+  void Schedule(Coalition& coalition);
 
   RunState& run_;
   Traffic& traffic_;
-  Coalition coalition_;
+  Coalition coalition_;  // With epoch changes it only picks delays.
+  std::map<Epoch, OfEpoch> epochs_;
+  std::map<std::pair<NodeId, NodeId>, Coalition*> by_channel_;
   // When it is woken; not later than it wants.
   Time wake_queued_ = kNever;
 };

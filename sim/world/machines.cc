@@ -51,7 +51,7 @@ bool Machines::Host::VerifyBy(absl::string_view by, absl::string_view text,
 }
 
 Machines::Machines(RunState* run) : run_(*run) {
-  if (!HasChanges(run_.plan)) return;
+  if (!HasChanges(run_.plan) || HasEpochChanges(run_.plan)) return;
   latest_.voters = MembersOf(run_.plan.config);
   latest_ = Named(latest_);
   for (const auto& [node, machine] : latest_.machines) {

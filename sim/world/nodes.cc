@@ -129,7 +129,7 @@ void Nodes::Handle(const Agenda::Entry& entry) {
 
 Config Nodes::ConfigOf(NodeId node) {
   const Host& host = HostOf(node);
-  Config config = run_.plan.config;
+  Config config = host.epoch_config.value_or(run_.plan.config);
   config.self = node;
   config.digester = run_.digester;
   config.signer = &host.signer;
@@ -182,8 +182,12 @@ void Nodes::Start(NodeId node) {
     observer->OnStart(run_.now(), node, host.disk.records());
   }
   order_.Complete(node, *host.replica, found.delivered);
-  found.skipped = streams_.CompleteStart(node, *host.replica, found.delivered);
-  for (const NodeId origin : NodeSet::FirstN(run_.plan.nodes())) {
+  const bool has_epochs = host.epoch_config.has_value();
+  if (!has_epochs)
+    found.skipped =
+        streams_.CompleteStart(node, *host.replica, found.delivered);
+  for (const NodeId origin :
+       NodeSet::FirstN(has_epochs ? config.nodes : run_.plan.nodes())) {
     found.watermarks.push_back(host.replica->Watermark(origin));
   }
   found.undelivered = host.replica->replicator().Undelivered();
@@ -228,8 +232,20 @@ void Nodes::TakeDown(NodeId node) {
   Apply(Crash{.node = node});
 }
 
+void Nodes::ReplaceLog(NodeId node, std::vector<Record> log) {
+  Apply(Crash{.node = node, .kind = Crash::Kind::kProcess});
+  HostOf(node).died = false;
+  HostOf(node).disk.Replace(std::move(log));
+}
+
+void Nodes::StepWithoutCrash(NodeId node, const Event& event) {
+  may_crash_ = false;
+  Step(node, event);
+  may_crash_ = true;
+}
+
 bool Nodes::MayCrash(NodeId node) const {
-  return !run_.healed && !run_.plan.liars.Contains(node) &&
+  return may_crash_ && !run_.healed && !run_.plan.liars.Contains(node) &&
          chance_crashes_ < run_.plan.crash.count_max;
 }
 

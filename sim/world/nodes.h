@@ -125,6 +125,17 @@ class Nodes {
   // It crashes, if it is up, and is not to start again.
   void TakeDown(NodeId node);
 
+  // For epoch changes (epoch_hosts.h).
+  bool HasLog(NodeId node) const { return !HostOf(node).disk.kept().empty(); }
+  bool IsDiskFull(NodeId node) const { return HostOf(node).disk_full; }
+  void SetEpochConfig(NodeId node, const Config& config) {
+    HostOf(node).epoch_config = config;
+  }
+  // Ends its process, if any. It may start from `log`, even if it had died.
+  void ReplaceLog(NodeId node, std::vector<Record> log);
+  // For a caller that reads the replica afterwards.
+  void StepWithoutCrash(NodeId node, const Event& event);
+
  private:
   Host& HostOf(NodeId node) {
     DISTDB_CHECK(node.value() < static_cast<uint32_t>(run_.plan.config.nodes),
@@ -201,6 +212,7 @@ class Nodes {
   uint64_t steps_ = 0;
   NodeId stepping_ = kNobody;
   uint32_t chance_crashes_ = 0;
+  bool may_crash_ = true;
 };
 
 }  // namespace distdb::sim

@@ -51,7 +51,8 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
   if (!effects_.delivered.empty() || effects_.restored.has_value() ||
       !effects_.skipped.empty()) {
     order_.Complete(node, effects_);
-    streams_.Complete(node, *host.replica, effects_);
+    if (!host.epoch_config.has_value())
+      streams_.Complete(node, *host.replica, effects_);
     run_.last_delivery = run_.now();
   }
   run_.audience.TellStep(run_.now(), node, event, effects_, has_effects_,

@@ -55,6 +55,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kTransitNews:
     case Kind::kOfferedWrite:
     case Kind::kAdmit:
+    case Kind::kCallback:
       return entry.node;
     case Kind::kCrash:
     case Kind::kOldMachine:

@@ -8,8 +8,10 @@
 
 #include "core/check.h"
 #include "sim/checkers/claims.h"
+#include "sim/plan/changes.h"
 #include "sim/world/admissions.h"
 #include "sim/world/check_handler.h"
+#include "sim/world/epoch_operator.h"
 #include "sim/world/etcd_workload.h"
 #include "sim/world/open_loop.h"
 
@@ -105,6 +107,7 @@ void World::Run() {
         std::make_unique<Admissions>(&run_, &nodes_, open_loop_.get());
     AddChecker(admissions_.get());
   }
+  if (HasEpochChanges(run_.plan)) BeginEpochs();
   try {
     if (run_.plan.heal_at != kNever) {
       run_.agenda.Push(run_.plan.heal_at, Kind::kHeal);
@@ -211,6 +214,8 @@ void World::Handle(const Entry& entry) {
       return admissions_->Receive(entry.node, entry.number);
     case Kind::kAdmit:
       return admissions_->Admit(entry.node);
+    case Kind::kCallback:
+      return epochs_->Handle(entry);
     case Kind::kOperator:
       return GoOnWithChanges();
     case Kind::kCommand:
@@ -235,6 +240,7 @@ void World::Connect(NodeId a, NodeId b) {
   Disconnect(a, b, channels_.Of(a, b));
   Disconnect(b, a, channels_.Of(b, a));
   if (!IsUp(ends->first) || !IsUp(ends->second)) return;
+  if (epochs_ != nullptr && !epochs_->hosts().Handshake(a, b)) return;
   channels_.SetEnd(a, b, ends->first.is_old);
   channels_.SetEnd(b, a, ends->second.is_old);
   channels_.Open(a, b);
@@ -292,6 +298,7 @@ void World::Start(NodeId node) {
   run_.Count(nodes_.HasStarted(node) ? FaultName::kRestart : FaultName::kJoin);
   ScheduleRetries(node);
   nodes_.Start(node);
+  if (epochs_ != nullptr) epochs_->hosts().NoteStart(node);
   for (const NodeId peer : NodeSet::FirstN(run_.plan.nodes()).Without(node)) {
     if (nodes_.IsUp(peer) || old_machines_.IsUp(peer))
       channels_.Dial(node, peer);
@@ -341,7 +348,9 @@ void World::Perform(uint32_t action) {
       },
   };
   fired_[action] = true;
-  std::visit(perform, run_.plan.actions[action].body);
+  const ActionBody& body = run_.plan.actions[action].body;
+  if (epochs_ == nullptr || !epochs_->Intercept(body))
+    std::visit(perform, body);
 }
 
 void World::PerformAsk(const Ask& ask, uint32_t action) {

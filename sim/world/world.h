@@ -67,6 +67,7 @@
 namespace distdb::sim {
 
 class Admissions;
+class EpochOperator;
 class EtcdWorkload;
 class OpenLoop;
 
@@ -142,6 +143,7 @@ class World {
 
   // Where members change (world_members.cc). False: its machine waits for its files.
   bool MayStart(NodeId node);
+  void BeginEpochs();
   void GoOnWithChanges();
   void Command(NodeId node, uint32_t command);
   // The machine of `node` on its latest channel to `peer`.
@@ -183,6 +185,7 @@ class World {
   std::unique_ptr<EtcdWorkload> etcd_;      // Null without Plan::etcd_clients.
   std::unique_ptr<OpenLoop> open_loop_;     // Null without Plan::overload.
   std::unique_ptr<Admissions> admissions_;  // The same.
+  std::unique_ptr<EpochOperator> epochs_;   // Null without epoch changes.
   NodeSet without_files_;                   // They start once they have them.
   std::map<NodeId, std::vector<Retry>> retries_;
   uint64_t failed_attempts_ = 0;

@@ -1,14 +1,29 @@
 // The world where members change: commands reach nodes, machines start and end, and channels
 // follow the lists.
 
+#include <memory>
 #include <optional>
 #include <utility>
 
+#include "sim/world/epoch_operator.h"
 #include "sim/world/world.h"
 
 namespace distdb::sim {
 
+void World::BeginEpochs() {
+  epochs_ = std::make_unique<EpochOperator>(EpochWorld{
+      .run = &run_,
+      .nodes = &nodes_,
+      .channels = &channels_,
+      .traffic = &traffic_,
+      .liars = &liars_,
+      .clients = &clients_,
+      .start = [this](NodeId node) { StartIfDown(node); },
+      .partition = [this](const Partition& cut) { SetPartition(cut); }});
+}
+
 bool World::MayStart(NodeId node) {
+  if (epochs_ != nullptr) return epochs_->hosts().Open(node);
   if (!machines_.may_change() || machines_.MayStart(node)) return true;
   without_files_.Insert(node);
   return false;

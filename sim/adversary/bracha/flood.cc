@@ -95,8 +95,9 @@ Message Flood::Draw(About about) {
       window + 1,  2 * window, 1'000'000, uint64_t{1} << 63,
       ~uint64_t{0}};
   about.decision = Decision::kFloodSeq;
-  message.instance =
-      stage_.IdOf(origin, Seq(seqs[stage_.Choose(about, std::size(seqs))]));
+  message.instance = stage_.IdOf(
+      origin,
+      Seq(config.start.value() + seqs[stage_.Choose(about, std::size(seqs))]));
   about.decision = Decision::kFloodEpoch;
   if (stage_.Choose(about, 4) == 3) ++message.instance.epoch;
   if (CarriesDigest(message.kind)) {
