@@ -201,10 +201,10 @@ void Attempt::Tick(Time now) {
     case Phase::kPreparing:
       return CollectReceipts();
     case Phase::kProposing:
-      if (acknowledged.size() >= quorums().reports)
+      if (acknowledged.size() >= quorums().acceptors())
         return Issue(Directive::Kind::kSwitch, Phase::kSwitched);
       if (!is_late) return;
-      NoteShortfall(acknowledged, quorums().reports, "accepted the change");
+      NoteShortfall(acknowledged, quorums().acceptors(), "accepted the change");
       return Begin(Phase::kStuck);
     case Phase::kResuming:
       if (acknowledged.size() >= quorums().promises &&

@@ -67,6 +67,17 @@ TEST(EpochQuorumsTest,
   }
 }
 
+TEST(EpochQuorumsTest, PromisesMeetTheAcceptorsAfterAnExclusion) {
+  for (const Mode mode : {Mode::kBracha, Mode::kBroadcast}) {
+    for (int n = 2; n <= kNodesMax; ++n) {
+      const NodeSet all = NodeSet::FirstN(n);
+      EXPECT_GT(QuorumsOf(mode, all, NodeSet()).acceptors() +
+                    QuorumsOf(mode, all, NodeSet::FirstN(1)).promises,
+                n);
+    }
+  }
+}
+
 TEST_F(AttemptTest, EqualWatermarksDoNotEndTheDrain) {
   Respond({0}, {.last_proposal = Seq(1)});
   Respond({1, 2, 3});

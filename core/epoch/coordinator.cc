@@ -60,6 +60,11 @@ NodeSet Coordinator::WithData() const {
       [this](NodeId node) { return responses_.at(node).has_data; });
 }
 
+NodeSet Coordinator::Disputed() const {
+  return Up().Where(
+      [this](NodeId node) { return responses_.at(node).is_disputed; });
+}
+
 bool Coordinator::IsAnyPaused() const {
   return std::ranges::any_of(responses_, [](const auto& each) {
     const std::optional<Directive>& promised = each.second.promised;
@@ -108,6 +113,14 @@ absl::Status Coordinator::CheckFeasible(const Members& next,
                          : ", or pass --yes if they are dead for good. Writes "
                            "that only they hold are then lost"));
   }
+  // Only the operator can tell the last survivor from a Byzantine member of a new cluster.
+  if (!is_sure && !Disputed().empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(NamesAre(Disputed()),
+                     " empty, but another member claims to have data; see "
+                     "`distdb status`, or pass --yes if nothing was ever "
+                     "written. Data that only that member holds is then lost"));
+  }
   const NodeSet lagging(Up().bits() & ~WithData().bits());
   const NodeSet full = (remaining & Up()).Where([this](NodeId node) {
     return !responses_.at(node).has_disk_room;
@@ -141,7 +154,8 @@ void Coordinator::Change(const membership::ChangeRequest& request, Time now) {
 }
 
 void Coordinator::Cancel(bool is_sure, Time now) {
-  const NodeSet excluded = ExcludedIf(is_sure);
+  const NodeSet excluded =
+      task_ == Task::kBallots ? excluded_ : ExcludedIf(is_sure);
   // Its own DRAIN would pause a cluster that it cannot resume.
   if (Up().size() <
       QuorumsOf(cluster_.mode, members_.voters, excluded).promises) {
@@ -219,7 +233,7 @@ void Coordinator::Tick(Time now) {
     const bool has_quorum =
         Up().size() >=
         QuorumsOf(cluster_.mode, members_.voters, ExcludedIf(true)).promises;
-    if (WithData() == members_.voters ||
+    if ((WithData() == members_.voters && Disputed().empty()) ||
         now >= began_ + (has_quorum ? kSurveyTime : kSurveyTimeMax))
       Finish(absl::OkStatus());
   }

@@ -83,6 +83,7 @@ class Coordinator {
   NodeSet Down() const {
     return NodeSet(members_.voters.bits() & ~Up().bits());
   }
+  NodeSet Disputed() const;
   NodeSet ExcludedIf(bool is_sure) const;
   absl::Status CheckFeasible(const Members& next, bool is_sure) const;
   void BeginBallots(std::optional<Members> next, NodeSet excluded, Time now);

@@ -121,8 +121,9 @@ struct Response {
   std::optional<Directive> accepted;
   std::vector<Seq> watermarks;
   Seq last_proposal;
-  bool is_idle = false;   // No client's write waits in its replica.
-  bool has_data = false;  // Its log has all that its watermarks say.
+  bool is_idle = false;      // No client's write waits in its replica.
+  bool has_data = false;     // Its log has all that its watermarks say.
+  bool is_disputed = false;  // It is empty, and a peer claims to have data.
   bool has_disk_room = false;
   std::optional<ReportPage> report;
   uint64_t batch_received = 0;  // In bytes.
@@ -132,7 +133,7 @@ struct Response {
 
   void Fields(auto& archive) {
     archive(nonce, sequence, key, last_switch, configuration, members, promised,
-            accepted, watermarks, last_proposal, is_idle, has_data,
+            accepted, watermarks, last_proposal, is_idle, has_data, is_disputed,
             has_disk_room, report, batch_received, keeps, signature);
   }
 };

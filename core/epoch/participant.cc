@@ -120,7 +120,7 @@ bool Participant::HasReached(const std::vector<Seq>& cut) const {
 
 bool Participant::HasData() const {
   const Replica& replica = host_.replica();
-  return HasItsData(replica) && !replica.replicator().IsLogDoubtful() &&
+  return HasAllProvenData(replica) && !replica.replicator().IsLogDoubtful() &&
          replica.scrub().lost_by_peers() == 0;
 }
 
@@ -176,6 +176,8 @@ Response Participant::Respond(const Query& query) {
       .last_proposal = replica.replicator().NextOwn() - 1,
       .is_idle = replica.Memory().waiting_writes == 0,
       .has_data = HasData(),
+      .is_disputed = HasData() && !HasItsData(replica),
+
       .has_disk_room = host_.HasRoomForSnapshot(),
       .batch_received = received_.size()};
   if (state_.prepared.has_value()) response.keeps = state_.prepared->sealed_by;

@@ -12,6 +12,9 @@ namespace distdb::epoch {
 struct Quorums {
   int promises = 0;  // q, as many as decide a write.
   int reports = 0;   // r. Any r and any q members share a correct one.
+
+  // r would do, except that a later ballot may exclude one of two members.
+  int acceptors() const { return promises > reports ? promises : reports; }
 };
 
 // `excluded` members are dead for good. That lowers r in mode broadcast, and q in a Bracha cluster

@@ -133,12 +133,15 @@ bool HistoryIsSupported(const Replica& replica) {
 }
 
 bool HasItsData(const Replica& replica) {
+  return HasAllProvenData(replica) && !HasNothingOfWhatIsTold(replica);
+}
+
+bool HasAllProvenData(const Replica& replica) {
   // Its own undelivered writes do not count: a lone survivor can never deliver them.
   return replica.transfer().DoubtsOfTold().empty() &&
          !replica.transfer().HasYetToBegin() && replica.HasReachedStart() &&
          !replica.recall().MayLackAll() &&
-         replica.replicator().Counts(replica.config().self) &&
-         !HasNothingOfWhatIsTold(replica);
+         replica.replicator().Counts(replica.config().self);
 }
 
 }  // namespace distdb

@@ -57,6 +57,8 @@ NodeSet AwaitedForVoteRecovery(const Replica& replica, NodeSet up);
 // Whether this node has all that it may be asked for: not after its disk was lost, until
 // the others have given it back.
 bool HasItsData(const Replica& replica);
+// The same, but an empty node disregards peers that are too few to prove that there is data.
+bool HasAllProvenData(const Replica& replica);
 
 // Whether the replica's state shows that all members can keep an MVCC history. If not,
 // only their handshakes tell.

@@ -6,7 +6,7 @@ out=$TEST_TMPDIR/out
 
 for mode in bracha broadcast; do
   echo "== $mode"
-  "$sim" fuzz --mode=$mode --changes --seeds=50 | tee "$out"
+  "$sim" fuzz --mode=$mode --changes --seeds=100 | tee "$out"
   grep -q '^not checked: .*TrueReplies' "$out"
 
   echo "== a seed replays, shows its directives, and says what it skips"

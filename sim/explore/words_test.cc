@@ -85,7 +85,7 @@ const Reasons kOnlyInTheCode = {
     {"TrueHistory", "the specification has no values"},
     {"OneListPerNumber", "there it is ListsAreDecided, and LeaderCompleteness"},
     {"ChangesEnd", "no module shows that a change comes to its end"},
-    {"NoLoss", "the specification has one epoch"},
+
     {"OneLogPerView", "there it is OneLine, and a guard of Accept"},
     {"DecidedIsDurable", "there a vote is durable as it is cast"},
     {"LockStands", "there it is the guard of an action"},
