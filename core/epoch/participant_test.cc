@@ -151,6 +151,13 @@ TEST_F(ParticipantTest, OnlyALaterResumeByTheOperatorLiftsASeal) {
   EXPECT_FALSE(At(0).IsPaused() || At(0).seal().is_sealed);
 }
 
+TEST_F(ParticipantTest, AcceptsNoProposalBelowItsPromise) {
+  Ask(0, {.directive = SignedDirective(2, Kind::kDrain)});
+  EXPECT_FALSE(
+      Ask(0, {.directive = SignedDirective(1, Kind::kPropose, Transition{})})
+          .accepted.has_value());
+}
+
 TEST_F(ParticipantTest, PromisesNothingThatItCannotSave) {
   members_[0].disk = absl::UnavailableError("full");
   EXPECT_FALSE(At(0).Obey(SignedDirective(1, Kind::kSeal)).ok());
@@ -276,6 +283,31 @@ class BroadcastParticipantTest : public ParticipantTest {
  protected:
   BroadcastParticipantTest() : ParticipantTest(Mode::kBroadcast) {}
 };
+
+TEST_F(BroadcastParticipantTest, ASealedNodeIgnoresAnExcludedMember) {
+  Directive seal = SignedDirective(1, Kind::kSeal);
+  seal.excluded = NodeSet::FirstN(1);
+  Sign(admin_, seal);
+  Ask(1, {.directive = seal});
+  cluster_.Call(0, Write{{{MutationKind::kPut, "k", "late"}}}, kMillisecond);
+  cluster_.Run(10 * kMillisecond);
+  EXPECT_EQ(cluster_.Get(2, "k"), "late");
+  EXPECT_EQ(cluster_.replica(1).store().Find("k"), nullptr);
+}
+
+TEST_F(BroadcastParticipantTest, AnInterruptedCommandKeepsItsExclusions) {
+  cluster_.Crash(0);
+  Coordinator command({kTestCluster, Mode::kBroadcast, kValueBytesMax, &admin_},
+                      TestFounders(kNodes), {}, {});
+  for (command.Survey(cluster_.now()); command.is_busy();) Poll(command);
+  command.Change(
+      {.verb = membership::Verb::kRemove, .number = 1, .is_sure = true},
+      cluster_.now());
+  for (command.Cancel(/*is_sure=*/false, cluster_.now()); command.is_busy();)
+    Poll(command);
+  EXPECT_FALSE(At(1).IsPaused());
+  EXPECT_EQ(At(1).state().promised->excluded, NodeSet::FirstN(1));
+}
 
 TEST_F(BroadcastParticipantTest,
        WritesThatReachedOneSurvivorReachAllAlsoAfterAGap) {
