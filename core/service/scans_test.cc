@@ -237,7 +237,9 @@ TEST_F(ScansTest, AWriteWhoseResponseIsLostIsNotReportedAsRefused) {
   Do(etcd::Put{"other", "value"});
   service_.Handle(kStream, {}, etcd::DeleteRange{{"k", "l"}, true});
   for (const auto& command : service_.TakeCommands()) Commit(command);
+  has_room_ = false;
   store_.Clear(NextVersion());
+  has_room_ = true;
   Pass();
   EXPECT_TRUE(absl::IsDeadlineExceeded(errors_[kStream]));
   EXPECT_EQ(errors_[kStream].message().find("retry"), std::string::npos);

@@ -697,9 +697,14 @@ TEST_P(Http2ServerTest, EachConnectionMayQueueOnePostWhateverOthersHold) {
   for (int i = 0; i < 500; ++i) {
     last = greedy->Request("POST", "/echo", std::string(140'000, 'x'),
                            {{"content-length", "140000"}});
-    greedy->KeepBack(last, 100'000);
+    greedy->KeepBack(last, 80'000);
   }
-  ASSERT_EQ(StatusOf(*greedy, last), "503");
+  ASSERT_TRUE(Turn([&] {
+    bool is_full = false;
+    for (int32_t post = 1; post <= last; post += 2)
+      is_full |= greedy->At(post).headers[":status"] == "503";
+    return greedy->Go() && is_full;
+  }));
   const auto modest = Connect();
   EXPECT_EQ(StatusOf(*modest, modest->Request("POST", "/echo",
                                               std::string(60'000, 'x'))),

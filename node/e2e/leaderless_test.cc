@@ -114,11 +114,11 @@ TEST(LeaderlessTest, ABackupOrRestoreAtANodeThatIsCutOffWarns) {
 
 TEST(LeaderlessTest, ABackupAtAnEmptiedNodeNamesTheSurvivor) {
   TestCluster cluster;
-  ASSERT_TRUE(cluster->Connect(4)->Put("old", "v").ok());
+  ASSERT_TRUE(cluster->Connect(3)->Put("old", "v").ok());
   ASSERT_TRUE(Eventually([&] {
     return std::ranges::all_of(
         ParseNodeLines(*cluster->Connect(4)->Nodes()),
-        [](const NodeLine& line) { return line.delivered[3] == 1; });
+        [](const NodeLine& line) { return line.delivered[2] == 1; });
   }));
   for (const int id : {1, 2, 3}) cluster.Kill(id);
   for (const int id : {1, 2, 3}) {
@@ -138,7 +138,10 @@ TEST(LeaderlessTest, ABackupAtAnEmptiedNodeNamesTheSurvivor) {
               HasSubstr("node 4 is ahead of node 1"));
   // After a restart it only claims to be ahead, as a Byzantine member could.
   ASSERT_TRUE(cluster->Kill(4).ok() && cluster->Launch(4).ok());
-  ASSERT_TRUE(Eventually([&] { return cluster->Connect(4).ok(); }));
+  ASSERT_TRUE(Eventually([&] {
+    auto client = cluster->Connect(4);
+    return client.ok() && client->Nodes().ok();
+  }));
   EXPECT_THAT(
       RunDistdb({"backup", files.path() + "/c", "--dir=" + cluster->dir()}).err,
       HasSubstr("may lack acknowledged writes"));
