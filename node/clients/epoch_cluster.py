@@ -56,7 +56,7 @@ class EpochCluster(EndpointCluster):
     def change(self, verb: str, node: int, *flags: str,
                kill_when: Callable[[], object] = lambda: False) -> bool:
         """Runs `members`, and starts the new node when it asks for that. False if it was killed."""
-        words = {'add': [], 'replace': [str(node)], 'remove': [str(node)]}[verb]
+        words = [] if verb == 'add' else [str(node)]
         if verb != 'remove':
             words.append(f'--host={self.host(node)}')
         self.log(COMMAND).write_text('')

@@ -174,6 +174,48 @@ class EpochsTest(unittest.TestCase):
             cluster.etcd(1, '', 'kv/range', key='YQ==')
         cluster.etcd(1, cluster.token(1), 'kv/range', key='YQ==')
 
+    def test_addresses_the_ca_and_a_password_change_between_two_epochs(self):
+        cluster = self.cluster
+        cluster.found(3)
+        cluster.start_all(1, 2, 3)
+        cluster.redis(1)('SET', 'kept', 'v')
+        cluster.change('add', 4)
+        configs = [cluster.config(node) for node in (1, 2, 3, 4)]
+
+        def edit(pattern, text, files=configs):
+            for file in files:
+                file.write_text(re.sub(pattern, text, file.read_text()))
+
+        # Node 4 misses the new CA and password, and returns empty at another address.
+        cluster.kill(4)
+        shutil.rmtree(cluster.machine(4))
+        for file in (cluster.data / 'node-4').iterdir():
+            if file.name != 'key.pem':
+                file.unlink()
+        edit(re.escape(cluster.host(4)), cluster.host(9), configs[3:])
+        cluster.host = lambda node: f'{cluster.network}.{9 if node == 4 else node}'
+        (cluster.data / 'ca-key.pem').unlink()
+        cluster.output('certificate', '--renew', '--new_ca', *map(str, configs))
+        (cluster.data / 'ca.pem').write_text(cluster.output('certificate', str(configs[0])))
+        user = cluster.run('user', 'default', f'--change={configs[0]}')
+        edit(r'users \{[^}]*\}', re.sub(r'.*earlier_password.*', '', user.stdout))
+        (cluster.data / 'password').write_text(max(user.stderr.split(), key=len))
+        for node in 1, 2, 3:
+            cluster.processes[node].send_signal(signal.SIGHUP)
+            cluster.wait_for(node)
+        cluster.start_all(4)
+        wait_for('the data at node 4', lambda: cluster.redis(4)('GET', 'kept') == 'v')
+
+        for node in 1, 2, 3, 4:
+            cluster.kill(node)
+        edit(':17101', ':17102')
+        cluster.start_all(1, 2, 3, 4)
+        cluster.kill(1)
+        cluster.change('replace', 1)
+        for node in 1, 2, 3, 4:
+            cluster.wait_for(node)
+            self.assertEqual(cluster.redis(node)('GET', 'kept'), 'v')
+
     def test_a_wiped_sole_founder_starts_no_empty_cluster(self):
         cluster = self.cluster
         cluster.found(1)
