@@ -236,6 +236,13 @@ std::optional<Link::Failure> Link::ReadFrames() {
   for (size_t total = 0;
        !failure.has_value() && !HasUnhandled() && total < kReadBytesPerTurn;) {
     const absl::StatusOr<Transfer> read = stream_->Read(buffer, kReadBytes);
+    // No membership change explains its epoch, or it would have sent the records.
+    if (other_epoch_ > ours_.epoch && (!read.ok() || read->closed)) {
+      return Failure{
+          LinkProblem::kRefused,
+          absl::StrCat("epoch ", other_epoch_->value(), " at the peer, but ",
+                       ours_.epoch.value(), " here")};
+    }
     if (!read.ok()) return FailureOf(read.status());
     if (read->closed) return Closed("connection closed by the peer");
     if (read->bytes == 0) return std::nullopt;
@@ -292,8 +299,8 @@ std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
 
   if (auto* records = std::get_if<AddressRecords>(&frame)) {
     if (owner_->OnRecords(this, std::move(*records))) return std::nullopt;
-    return Closed(spans_epochs_ ? "the peer is in another epoch"
-                                : "the address exchange is complete");
+    return Closed(spans_epochs() ? "the peer is in another epoch"
+                                 : "the address exchange is complete");
   }
   if (state_ == State::kIntroducing) {
     return Malformed("expected address records in an address exchange");
@@ -345,9 +352,9 @@ std::optional<Link::Failure> Link::HandlePart(Part part) {
 }
 
 std::optional<Link::Failure> Link::HandleHandshake(const Handshake& theirs) {
-  spans_epochs_ = ours_.epoch != theirs.epoch;
+  if (theirs.epoch != ours_.epoch) other_epoch_ = theirs.epoch;
   const bool introduces =
-      ours_.introduction || theirs.introduction || spans_epochs_;
+      ours_.introduction || theirs.introduction || spans_epochs();
   // Set before the owner is told, as it may send at once.
   state_ = introduces ? State::kIntroducing : State::kUp;
   takes_parts_ = theirs.takes_parts;

@@ -105,7 +105,7 @@ class Link : public FdHandler {
 
   bool is_up() const { return state_ == State::kUp; }
   // Such a link only carries records.
-  bool spans_epochs() const { return spans_epochs_; }
+  bool spans_epochs() const { return other_epoch_.has_value(); }
   // Who the other side has proven to be; none where the stream proves nothing.
   std::optional<NodeId> proven_peer() const { return stream_->peer(); }
   size_t queued_bytes() const { return outbox_.size(); }
@@ -186,7 +186,7 @@ class Link : public FdHandler {
   PeerStats* stats_ = &own_stats_;
 
   State state_;
-  bool spans_epochs_ = false;
+  std::optional<Epoch> other_epoch_;  // The peer's, if it differs.
   bool started_ = false;
   FrameReader reader_;
   // The last frame's messages. Nothing more is read until all are handled.

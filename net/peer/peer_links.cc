@@ -506,7 +506,8 @@ absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
       theirs.cluster_id == options_.cluster_id) {
     if (theirs.epoch < options_.epoch)
       link->QueueRecords({*options_.switch_records});
-    return absl::OkStatus();
+    if (theirs.epoch > options_.epoch || !options_.switch_records->empty())
+      return absl::OkStatus();
   }
   const bool introducing = introductions_.Has(link);
   const absl::Status agreed =
