@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "core/bracha/production.h"
 #include "core/replica/health.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
@@ -127,6 +128,45 @@ TEST_F(BroadcastRollbacksTest, AStateTransferKeepsWhatPeersLost) {
   Write(1, "new", 2 * kOldKeys);
   ResumeWithoutPayloads();
   ExpectOldKeys();
+}
+
+// Node 3 is beyond the retention, and node 0 has lost the vote that let only node 2 decide a write.
+TEST(LostDiskAndLaggardTest, BothCatchUpWhicheverPeersHaveRestarted) {
+  for (const std::vector<int>& restarted :
+       {std::vector<int>{}, {1}, {2}, {1, 2}}) {
+    testing::Cluster cluster(4, [](Config& config) {
+      config.bracha = bracha::kProduction;
+      config.window = 1;
+      config.retained_bytes_max = 6'400;
+    });
+    cluster.Run();
+    cluster.Crash(3);
+    for (int i = 0; i < 20; ++i) {
+      cluster.Put(2, "k", "old");
+      cluster.Run(kSecond);
+    }
+    for (const int node : restarted) {
+      cluster.Crash(node);
+      cluster.Restart(node);
+    }
+    cluster.Run();
+    cluster.DropWhere([](const testing::InFlight& sent) {
+      return sent.to != 2 && sent.message.kind != MessageKind::kSend;
+    });
+    cluster.Put(2, "k", "new");
+    cluster.Run(kSecond);
+    ASSERT_EQ(cluster.Get(2, "k"), "new");
+    ASSERT_EQ(cluster.Get(1, "k"), "old");
+    cluster.Crash(0);
+    cluster.LoseDisk(0);
+    cluster.ForgetVotes();
+    cluster.DropWhere(nullptr);
+    for (const int node : {0, 3}) cluster.Restart(node);
+    cluster.Run(300 * kSecond);
+    for (int node = 0; node < 4; ++node)
+      EXPECT_EQ(cluster.Get(node, "k"), "new")
+          << node << " after " << restarted.size() << " restarts";
+  }
 }
 
 }  // namespace

@@ -32,6 +32,14 @@ constexpr uint32_t kRounds = 3;
 // Where what one node has may come to no other one, keys stay in doubt for so many checks.
 constexpr uint32_t kVainChecks = 50;
 
+bool HasLostVotes(const Config& config, const Streams& streams) {
+  return !MembersOf(config)
+              .Where([&](NodeId origin) {
+                return streams.SilentUpTo(origin) > streams.Watermark(origin);
+              })
+              .empty();
+}
+
 }  // namespace
 
 void Transfer::DoubtAll() {
@@ -368,7 +376,13 @@ void Transfer::NoteNamed(const Doubt& doubt) {
 
 Payload Transfer::Consider(const Store& store, Streams& streams,
                            Effects& effects) {
+  // If this node is the one faulty member, any floor that two peers answer for is held. A lower one
+  // may be no way out, because a peer answers for none below the watermarks of its last start.
+  if (phase_ == Phase::kComparing && rounds_ >= kRounds && proof_ == 2 &&
+      inquiry_.answers.size() >= 2 && HasLostVotes(config_, streams))
+    floors_.Reset();
   RangeVerdict verdict = Decide(store);
+
   if (!verdict.is_settled) {
     // Those that are asked may agree yet. Where all are, they soon will.
     if (inquiry_.HaveAllAnswered() && inquiry_.asked.size() >= proof_ &&
