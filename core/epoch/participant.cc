@@ -125,14 +125,15 @@ bool Participant::HasData() const {
 }
 
 bool Participant::KnowsItsVotes() const {
+  // Vote recovery would wait for ever for an excluded member, whose writes are given up anyway.
+  if (!seal().ignored.empty()) return true;
+
   const Replica& replica = host_.replica();
   for (const NodeId origin : replica.Members()) {
     if (replica.replicator().SilentUpTo(origin) > replica.Watermark(origin))
       return false;
   }
-  // Vote recovery would wait for an excluded member for ever.
-  return !replica.recall().HasSaid() &&
-         (!replica.recall().IsUnderWay() || !seal().ignored.empty());
+  return !replica.recall().HasSaid() && !replica.recall().IsUnderWay();
 }
 
 absl::Status Participant::Prepare(const Query& query) {

@@ -194,14 +194,28 @@ TEST_F(ParticipantTest, ANodeBehindTheCutOrOfAnotherBallotKeepsNothing) {
 }
 
 TEST_F(ParticipantTest, ANodeThatHasForgottenVotesGivesNoReport) {
-  AcknowledgeOnlyAtNode0("k", "v");
+  cluster_.DropWhere([](const testing::InFlight& sent) {
+    return (sent.message.kind == MessageKind::kSend && sent.to != 1) ||
+           (sent.message.kind == MessageKind::kEcho && sent.from != 1);
+  });
+  cluster_.Put(0, "k", "v");
+  cluster_.Run();
   cluster_.Crash(1);
   cluster_.LoseDisk(1);
   cluster_.Restart(1);
+  cluster_.Run();
+  ASSERT_TRUE(Ask(1, {}).has_data);
+
   EXPECT_FALSE(Ask(1, {.directive = SignedDirective(1, Kind::kSeal)})
                    .report.has_value());
   EXPECT_TRUE(Ask(2, {.directive = SignedDirective(1, Kind::kSeal)})
                   .report.has_value());
+
+  // Unless the member that it may be waiting for is dead for good.
+  Directive excluding = SignedDirective(2, Kind::kSeal);
+  excluding.excluded = NodeSet::FirstN(1);
+  Sign(admin_, excluding);
+  EXPECT_TRUE(Ask(1, {.directive = excluding}).report.has_value());
 }
 
 TEST_F(ParticipantTest,
@@ -318,6 +332,8 @@ TEST_F(BroadcastParticipantTest,
   for (const char* key : {"first", "lost", "third"})
     cluster_.Call(0, Write{{{MutationKind::kPut, key, "v"}}}, kMillisecond);
   cluster_.Crash(0);
+  EXPECT_EQ(KeysIn(PendingMutations(cluster_.replica(1))),
+            std::vector<std::string>{"third"});
   Remove(0);
   EnterNextEpoch();
   ExpectEverywhere("first", "v");
