@@ -222,7 +222,7 @@ absl::Status EpochClient::Run(bool pauses) {
 absl::Status EpochClient::Survey() {
   FindMembers();
   coordinator_->Survey(EventLoop::ReadClock());
-  const absl::Status status = Run(/*pauses=*/false);
+  absl::Status status = Run(/*pauses=*/false);
   if (!status.ok() || signals_->stops() == 0) return status;
   return absl::CancelledError("interrupted; repeat the command to go on");
 }

@@ -16,6 +16,7 @@
 #include "core/epoch/quorums.h"
 #include "core/membership/node_names.h"
 #include "core/modes.h"
+#include "node/command/command_line.h"
 #include "node/command/epoch_client.h"
 #include "node/command/exit.h"
 #include "node/command/new_node.h"
@@ -127,7 +128,7 @@ absl::Status EpochCommand::Announce() {
   for (const std::string& key : coordinator_.closing_keys())
     absl::StrAppend(&text, "  \"", absl::Utf8SafeCHexEscape(key), "\"\n");
   // First the nodes must hear of it: a terminal may be slow.
-  const absl::Status status = epochs_.Survey();
+  absl::Status status = epochs_.Survey();
   std::fputs(text.c_str(), stderr);
   if (!status.ok()) return status;
   return Await("the members to enter the new epoch", [&] {
@@ -162,7 +163,7 @@ absl::Status EpochCommand::Change(membership::ChangeRequest request) {
 }
 
 absl::Status EpochCommand::AwaitJoin(uint32_t id) {
-  const absl::Status status =
+  absl::Status status =
       Await(absl::StrCat("node ", id, " to fetch the data"), [&] {
         return !IsMember(id) ||
                coordinator_.WithData().Contains(NodeId(id - 1));

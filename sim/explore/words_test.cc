@@ -60,6 +60,11 @@ const Reasons kOnlyInTheSpecification = {
     {"NotFarAhead", "a part of LogTime"},
     {"NeverGoesBack", "a part of LogTime"},
     {"EndsOrIsGivenUp", "a part of LogTime"},
+    {"NoRollback", "a part of NoLoss, as a property of steps"},
+    {"StaysSealed", "a lemma behind NoLoss"},
+    {"Recoverable", "a lemma behind ChangesEnd"},
+    {"Settles", "a part of ChangesEnd"},
+    {"Termination", "a part of ChangesEnd"},
     {"KeyLasts", "does not hold: it shows a limit of mode ordered"},
     {"OneJumpInAPause", "does not hold: it shows a limit of mode ordered"},
 };
@@ -84,8 +89,7 @@ const Reasons kOnlyInTheCode = {
     {"WithinQuota", "the specification has no values"},
     {"TrueHistory", "the specification has no values"},
     {"OneListPerNumber", "there it is ListsAreDecided, and LeaderCompleteness"},
-    {"ChangesEnd", "no module shows that a change comes to its end"},
-
+    {"ChangesEnd", "only for epochs: there it is Settles and Termination"},
     {"OneLogPerView", "there it is OneLine, and a guard of Accept"},
     {"DecidedIsDurable", "there a vote is durable as it is cast"},
     {"LockStands", "there it is the guard of an action"},

@@ -387,7 +387,7 @@ TEST_F(MembersTest, WhatCannotBeDoneIsRefusedWithTheReason) {
   EXPECT_THAT(nobody.err, HasSubstr("node 4 is not a member"));
   const Finished word = Run({"members", "drop", "4", Dir()});
   EXPECT_EQ(word.exit.code, 2);
-  EXPECT_THAT(word.err, HasSubstr("use add, replace or remove"));
+  EXPECT_THAT(word.err, HasSubstr("use add, replace, remove or cancel"));
 }
 
 class TlsMembersTest : public MembersTest {
