@@ -150,8 +150,10 @@ void Attempt::CollectReports() {
   const std::optional<Reports::Cut> cut = reports_.FindCut(quorums().reports);
   if (!cut.has_value()) {
     if (!HasWaited(kTimeoutFactor * plan_.patience)) return;
-    obstacle_ = absl::StrCat("fewer than ", quorums().reports,
-                             " nodes reported the same writes in time");
+    obstacle_ = quorums().reports == 1
+                    ? "no node reported its writes in time"
+                    : absl::StrCat("fewer than ", quorums().reports,
+                                   " nodes reported the same writes in time");
     return GiveUp();
   }
   // Further reports may do without the mutations that a Byzantine member has invented.

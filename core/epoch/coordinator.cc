@@ -96,13 +96,13 @@ absl::Status Coordinator::CheckFeasible(const Members& next,
         "that node is the only member, so nobody would keep the data; add "
         "another node first");
   }
-  const auto [promises, reports] =
+  const Quorums quorums =
       QuorumsOf(cluster_.mode, members_.voters, ExcludedIf(is_sure));
   const int keepers = KeepersNeeded(cluster_.mode, next);
   const int up_after =
       (remaining & Up()).size() + (next.is_new_machine ? 1 : 0);
   if ((remaining & Up()).size() < keepers ||
-      Up().size() < std::max(promises, reports) ||
+      Up().size() < quorums.acceptors() ||
       up_after < RowOf(cluster_.mode).nodes_needed(next.voters.size())) {
     return absl::FailedPreconditionError(
         absl::StrCat(NamesAre(Down()),
@@ -127,7 +127,7 @@ absl::Status Coordinator::CheckFeasible(const Members& next,
   });
   const NodeSet ready(remaining.bits() & WithData().bits() & ~full.bits());
   const bool may_proceed =
-      ready.size() >= keepers && WithData().size() >= reports;
+      ready.size() >= keepers && WithData().size() >= quorums.reports;
   if (may_proceed && (is_sure || ready == (remaining & Up())))
     return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(

@@ -163,6 +163,7 @@ ReportPage Participant::PageOfReport(const std::vector<Seq>& watermarks,
 
 Response Participant::Respond(const Query& query) {
   const Replica& replica = host_.replica();
+  const bool has_data = HasData();
   Response response{
       .nonce = query.nonce,
       .sequence = query.sequence,
@@ -176,9 +177,8 @@ Response Participant::Respond(const Query& query) {
           transfer::WatermarksOf(replica.replicator(), replica.config().nodes),
       .last_proposal = replica.replicator().NextOwn() - 1,
       .is_idle = replica.Memory().waiting_writes == 0,
-      .has_data = HasData(),
-      .is_disputed = HasData() && !HasItsData(replica),
-
+      .has_data = has_data,
+      .is_disputed = has_data && !HasItsData(replica),
       .has_disk_room = host_.HasRoomForSnapshot(),
       .batch_received = received_.size()};
   if (state_.prepared.has_value()) response.keeps = state_.prepared->sealed_by;

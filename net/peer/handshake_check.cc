@@ -42,6 +42,10 @@ absl::Status CheckDialler(const Handshake& ours, const Handshake& theirs,
 
 }  // namespace
 
+absl::Status EpochMismatch(Epoch theirs, Epoch ours) {
+  return Differs("epoch", theirs.value(), ours.value());
+}
+
 absl::Status CheckHandshake(const Handshake& ours, const Handshake& theirs,
                             const HandshakeContext& context) {
   if (theirs.protocol_version != ours.protocol_version) {
@@ -52,9 +56,8 @@ absl::Status CheckHandshake(const Handshake& ours, const Handshake& theirs,
     return Differs("cluster", absl::CEscape(theirs.cluster_id),
                    absl::CEscape(ours.cluster_id));
   }
-  if (theirs.epoch != ours.epoch) {
-    return Differs("epoch", theirs.epoch.value(), ours.epoch.value());
-  }
+  if (theirs.epoch != ours.epoch)
+    return EpochMismatch(theirs.epoch, ours.epoch);
   const bool may_differ = theirs.knows_members && ours.knows_members;
   if (theirs.nodes != ours.nodes && !may_differ) {
     return Differs("number of nodes", theirs.nodes, ours.nodes);

@@ -36,6 +36,9 @@ struct HandshakeContext {
 absl::Status CheckHandshake(const Handshake& ours, const Handshake& theirs,
                             const HandshakeContext& context);
 
+// Why a peer of another epoch is refused.
+absl::Status EpochMismatch(Epoch theirs, Epoch ours);
+
 }  // namespace distdb
 
 #endif  // DISTDB_NET_PEER_HANDSHAKE_CHECK_H_

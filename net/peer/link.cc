@@ -17,6 +17,7 @@
 #include "net/codec/frame.h"
 #include "net/codec/frame_reader.h"
 #include "net/event_loop.h"
+#include "net/peer/handshake_check.h"
 #include "net/socket.h"
 #include "net/stream.h"
 
@@ -240,8 +241,7 @@ std::optional<Link::Failure> Link::ReadFrames() {
     if (other_epoch_ > ours_.epoch && (!read.ok() || read->closed)) {
       return Failure{
           LinkProblem::kRefused,
-          absl::StrCat("epoch ", other_epoch_->value(), " at the peer, but ",
-                       ours_.epoch.value(), " here")};
+          std::string(EpochMismatch(*other_epoch_, ours_.epoch).message())};
     }
     if (!read.ok()) return FailureOf(read.status());
     if (read->closed) return Closed("connection closed by the peer");
