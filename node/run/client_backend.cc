@@ -57,7 +57,8 @@ ClientBackend::ClientBackend(const Uses& uses)
 void ClientBackend::Execute(ClientId client, RequestId request, Command command,
                             const User* user) {
   Request asked{client, request, std::move(command)};
-  if (IsWrite(asked.command)) asked.account = users_.AccountOf(user);
+  if (!IsWrite(asked.command)) return Submit(std::move(asked));
+  asked.account = users_.AccountOf(user);
   Submit(std::move(asked),
          {.connection = client.value(),
           .user = user == nullptr ? std::string() : user->name});
@@ -218,7 +219,9 @@ void ClientBackend::PassWrites() {
   peers_.quorum().SetNeeded(NodesNeeded(local_.replica(), peers_.links().Up()),
                             local_.replica().Voters().size());
   peers_.quorum().set_awaited(
-      AwaitedForVoteRecovery(local_.replica(), peers_.links().Up()));
+      peers_.quorum().HopelessAt() == kNever
+          ? NodeSet()
+          : AwaitedForVoteRecovery(local_.replica(), peers_.links().Up()));
   AdmitWrites();
   for (Request& request : write_gate_.Open(now, HasWritesUnderWay())) {
     peers_.quorum().Add(std::move(request), now);
