@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/node_set.h"
 #include "core/types.h"
@@ -67,7 +68,14 @@ Discovery::~Discovery() {
 
 void Discovery::Remember(const std::vector<std::string>& records) {
   TokenBucket budget(kBudgetAtOnce, kBudgetInterval);
-  for (const std::string& record : records) Take(record, budget);
+  const std::vector<PublicKey>& pins = options_.tls->pins();
+  for (const std::string& record : records) {
+    // That of a former member is no forgery, and must not be counted as one.
+    const absl::StatusOr<SignedRecord> read = ReadRecord(record);
+    if (read.ok() && read->record.node.value() < pins.size() &&
+        read->IsBy(pins[read->record.node.value()]))
+      Take(record, budget);
+  }
   news_ = NodeSet();
   links_->SetRecords(book_.All());
 }

@@ -215,6 +215,7 @@ class EpochsTest(unittest.TestCase):
         for node in 1, 2, 3, 4:
             cluster.wait_for(node)
             self.assertEqual(cluster.redis(node)('GET', 'kept'), 'v')
+            self.assertEqual(cluster.status(node)['address_records_forged'], 0)
 
     def test_a_wiped_sole_founder_starts_no_empty_cluster(self):
         cluster = self.cluster
