@@ -1,5 +1,6 @@
 #include "node/config/member_count.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <filesystem>
@@ -10,6 +11,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "node/config/address_file.h"
 #include "node/config/key_file.h"
 
 namespace distdb {
@@ -33,6 +35,25 @@ std::optional<int> ReadMemberCount(const NodeConfig& config) {
   return count;
 }
 
+// Earlier releases wrote no count. But their address file has a digest of the members that were
+// configured, which the first of today's members match if others were added.
+int CountByAddressFile(const NodeConfig& config) {
+  // After a membership change, the files no longer say who the members are.
+  std::error_code error;
+  if (std::filesystem::exists(config.data_dir() + "/epoch", error))
+    return config.members_size();
+  NodeConfig fewer = config;
+  auto& members = *fewer.mutable_members();
+  std::sort(members.pointer_begin(), members.pointer_end(),
+            [](const Member* a, const Member* b) { return a->id() < b->id(); });
+  for (; !members.empty(); members.RemoveLast()) {
+    const auto records =
+        ReadAddressFile(AddressFileOf(config), AddressesDigest(fewer));
+    if (records.ok() && !records->empty()) return members.size();
+  }
+  return config.members_size();
+}
+
 bool HasLogSegments(const std::string& data_dir) {
   std::error_code error;
   for (std::filesystem::directory_iterator it(data_dir, error), end;
@@ -45,13 +66,14 @@ bool HasLogSegments(const std::string& data_dir) {
 }  // namespace
 
 absl::Status CheckMemberCount(const NodeConfig& config) {
-  if (!NeedsMemberCount(config)) return absl::OkStatus();
-  const int recorded = ReadMemberCount(config).value_or(config.members_size());
-  if (recorded == config.members_size() || !HasLogSegments(config.data_dir()))
+  if (!NeedsMemberCount(config) || !HasLogSegments(config.data_dir()))
     return absl::OkStatus();
+  const std::optional<int> count = ReadMemberCount(config);
+  const int recorded = count.has_value() ? *count : CountByAddressFile(config);
+  if (recorded == config.members_size()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
-      MemberCountPath(config), ": the log was written by a cluster of ",
-      recorded, ", but the configuration lists ", config.members_size(),
+      config.data_dir(), ": the log was written by a cluster of ", recorded,
+      ", but the configuration lists ", config.members_size(),
       "; undo the edit of `members`, and use `distdb members ",
       recorded < config.members_size() ? "add`" : "remove`"));
 }

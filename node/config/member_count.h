@@ -10,7 +10,8 @@
 namespace distdb {
 
 // FailedPrecondition if the data directory has a log that was written with another number of
-// members. A log of an earlier release has no such file until its first start, and passes.
+// members. A log of an earlier release has no such file until its first start. Then only added
+// members are noticed, and only if the node has an address file.
 absl::Status CheckMemberCount(const NodeConfig& config);
 
 // Requires that the log has been read with this configuration. If the disk refuses the file, the
