@@ -167,6 +167,13 @@ bool GrpcTestClient::Go() {
     const absl::StatusOr<Transfer> read = stream_->Read(bytes, sizeof(bytes));
     if (!read.ok() || read->closed) return false;
     if (read->bytes == 0) break;
+    // A SETTINGS frame, up to the lower half of its only value.
+    constexpr absl::string_view kWindow("\0\0\6\4\0\0\0\0\0\0\4\0\0", 13);
+    if (ignores_initial_window_) {
+      const size_t at = absl::string_view(bytes, read->bytes - 2).find(kWindow);
+      if (at != absl::string_view::npos)
+        std::fill_n(bytes + at + kWindow.size(), 2, '\xff');
+    }
     nghttp2_session_mem_recv(session_, reinterpret_cast<uint8_t*>(bytes),
                              read->bytes);
   }

@@ -55,6 +55,14 @@ class GrpcTestClient {
                                         bytes};
     nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, &window, 1);
   }
+  // It acknowledges a change of the server's initial window, but keeps the default.
+  void IgnoreInitialWindow() { ignores_initial_window_ = true; }
+  // What a new request may send at once.
+  uint32_t InitialWindow() const {
+    return nghttp2_session_get_remote_settings(
+        session_, NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE);
+  }
+  size_t UnsentBytes(int32_t call) { return sent_[call].bytes.size(); }
   // Whether the server has sent its settings.
   bool HasSettings() const {
     return nghttp2_session_get_remote_settings(
@@ -81,6 +89,7 @@ class GrpcTestClient {
   std::unique_ptr<Stream> stream_;
   nghttp2_session* session_ = nullptr;
   bool reads_ = true;
+  bool ignores_initial_window_ = false;
   std::string out_;
   std::map<int32_t, Sent> sent_;
   std::map<int32_t, std::string> heard_;

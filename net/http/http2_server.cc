@@ -35,6 +35,11 @@ constexpr absl::string_view kUploadStalled =
     "the upload stalled while others were waiting; the request was not "
     "applied, retry";
 
+// The most bytes of bodies without a share that a client can send if it obeys narrow windows.
+constexpr size_t kNarrowedBytesMax =
+    Http2Server::kBufferedBytesMax + Http2Session::kConnectionWindowBytes +
+    Http2Session::kStreamsMax * Http2Session::kNarrowWindowBytes;
+
 constexpr absl::string_view kOverloaded =
     "too many requests: this node is overloaded, so the request was not "
     "applied; retry later";
@@ -78,7 +83,8 @@ struct Call {
   // Null once the request has been handed over or answered.
   std::unique_ptr<Http2Headers> headers = std::make_unique<Http2Headers>();
   size_t header_bytes = 0;
-  std::string in;  // Of messages that have not come whole.
+  std::string in;            // Of messages that have not come whole.
+  size_t counted_bytes = 0;  // Of those: see CountInput.
   Upload upload = Upload::kNone;
   size_t withheld = 0;  // Received bytes that have not reopened its window.
   bool is_gzip = false;
@@ -132,7 +138,7 @@ class Http2Server::Connection final : private Http2Session::Handler {
   void Abort(int32_t stream) { session_.Abort(stream); }
   void ReleaseGrpc();
   void ResetStalled(size_t& bytes, Duration timeout);
-  void RefuseStalledUploads(const Partial& partial);
+  void RefuseStalledMessages();
   bool IsStalled(Duration timeout) const;
   void Close() { session_.Close(); }
   void OnBudget(int32_t stream, bool admitted);
@@ -180,8 +186,13 @@ class Http2Server::Connection final : private Http2Session::Handler {
     const auto found = calls_.find(stream);
     return found == calls_.end() ? nullptr : &found->second;
   }
-  Partial& PartialOf(const Call& call) {
-    return call.kind == Call::Kind::kPost ? server_.bodies_ : server_.messages_;
+  // After `in` has changed, or a body has got its share.
+  void CountInput(Call& call) {
+    const bool is_post = call.kind == Call::Kind::kPost;
+    const bool has_share = is_post && call.upload == Call::Upload::kAdmitted;
+    size_t& total = is_post ? buffered_bytes_ : server_.partial_bytes_;
+    total -= std::exchange(call.counted_bytes, has_share ? 0 : call.in.size());
+    total += call.counted_bytes;
   }
   // Its headers have come.
   void Route(int32_t stream, Call& call);
@@ -209,8 +220,11 @@ class Http2Server::Connection final : private Http2Session::Handler {
     session_.WriteSoon();
   }
 
-  // Acts on what `in` has gained, and reopens the window unless the call must wait.
-  void TakeInput(int32_t stream, Call& call);
+  // These act on what `in` has gained, and reopen the window unless the call must wait.
+  void TakeMessages(int32_t stream, Call& call);
+  void TakeBody(int32_t stream, Call& call);
+  // From now on, each body that fills its narrow window waits for a share of the budget.
+  void NarrowWindows();
   // An upload may only be waiting for its turn on the connection. So for a while the bytes of the
   // others count as its progress.
   void ShareProgress(size_t bytes);
@@ -237,8 +251,8 @@ class Http2Server::Connection final : private Http2Session::Handler {
   void GiveBack(int32_t stream, Call& call) {
     if (std::exchange(call.upload, Call::Upload::kNone) != Call::Upload::kNone)
       server_.uploads_.Release(IdOf(stream));
-    PartialOf(call).bytes -= call.in.size();
     std::string().swap(call.in);
+    CountInput(call);
   }
 
   void CountUnsent(Call& call, size_t bytes) {
@@ -260,6 +274,7 @@ class Http2Server::Connection final : private Http2Session::Handler {
   std::set<int32_t> pages_;             // Requests that wait for their turn.
   size_t page_bytes_ = 0;               // Unsent.
   Time sent_at_ = server_.loop_.now();  // When a response last made progress.
+  size_t buffered_bytes_ = 0;           // Of bodies without a share.
   size_t unshared_bytes_ = 0;
   Time shared_at_;
   TimerId end_timer_;
@@ -372,7 +387,7 @@ void Http2Server::Connection::ReleaseGrpc() {
   for (auto& [stream, call] : calls_) {
     if (call.kind != Call::Kind::kGrpc || call.is_finished) continue;
     StartGrpc(stream, call);
-    TakeInput(stream, call);
+    TakeMessages(stream, call);
     if (call.is_half_closed && !call.is_finished)
       server_.calls_->OnHalfClose(IdOf(stream));
   }
@@ -404,10 +419,12 @@ void Http2Server::Connection::CheckBody(int32_t stream, Call& call) {
             400,
             "the body is longer than its Content-Length; correct that header"));
   // The earlier a large body queues, the less of it arrives while it waits.
-  if (!call.in.empty() &&
-      call.headers->ContentLength().value_or(call.in.size()) >
-          UploadBudget::kSmallBytes &&
-      call.upload == Call::Upload::kNone)
+  const bool is_large = !call.in.empty() &&
+                        call.headers->ContentLength().value_or(call.in.size()) >
+                            UploadBudget::kSmallBytes;
+  const bool fills_window = session_.is_narrowed() &&
+                            call.in.size() >= Http2Session::kNarrowWindowBytes;
+  if ((is_large || fills_window) && call.upload == Call::Upload::kNone)
     ReserveUpload(stream, call, expected);
 }
 
@@ -418,8 +435,8 @@ void Http2Server::Connection::HandOverPost(int32_t stream, Call& call) {
         server_.posts_->Refusal(
             400, "the body is shorter than its Content-Length; send it again"));
   HttpPost post = std::exchange(call.headers, nullptr)->ToPost();
-  PartialOf(call).bytes -= call.in.size();
   post.body = std::exchange(call.in, {});
+  CountInput(call);
   post.is_encrypted = IsEncrypted();
   post.client = client_;
   post.address = address_;
@@ -444,10 +461,14 @@ void Http2Server::Connection::OnData(int32_t stream, absl::string_view bytes) {
   // Further requests do not excuse a client from reading.
   if (call->out.empty()) call->progress_at = server_.loop_.now();
   call->withheld += bytes.size();
-  PartialOf(*call).bytes += bytes.size();
+  CountInput(*call);
   if (call->upload == Call::Upload::kAdmitted)
     server_.uploads_.NoteProgress(IdOf(stream), bytes.size());
-  TakeInput(stream, *call);
+  if (call->kind == Call::Kind::kPost) {
+    TakeBody(stream, *call);
+  } else {
+    TakeMessages(stream, *call);
+  }
   if (call->upload != Call::Upload::kNone) ShareProgress(bytes.size());
 }
 
@@ -464,15 +485,40 @@ void Http2Server::Connection::ShareProgress(size_t bytes) {
   unshared_bytes_ = 0;
 }
 
-void Http2Server::Connection::TakeInput(int32_t stream, Call& call) {
-  const bool is_held = call.kind == Call::Kind::kGrpc && !call.is_known;
-  if (call.kind == Call::Kind::kPost) CheckBody(stream, call);
+void Http2Server::Connection::TakeBody(int32_t stream, Call& call) {
+  CheckBody(stream, call);
+  if (!session_.is_narrowed() && buffered_bytes_ > kBufferedBytesMax)
+    NarrowWindows();
+  if (call.is_finished) return;
+  if (call.upload == Call::Upload::kAdmitted ||
+      (call.upload == Call::Upload::kNone && !session_.is_narrowed())) {
+    session_.Consume(stream, std::exchange(call.withheld, 0));
+  } else if (buffered_bytes_ > kNarrowedBytesMax) {
+    Refuse(stream, absl::UnavailableError(
+                       "the client ignores HTTP/2 flow control, so the request "
+                       "was not applied; use HTTP/1.1"));
+  }
+}
+
+void Http2Server::Connection::NarrowWindows() {
+  session_.NarrowWindows();
+  // These may have used up the narrow window already, and then send nothing more.
+  for (auto& [stream, call] : calls_) {
+    if (call.is_half_closed) continue;
+    if (call.kind == Call::Kind::kPost && !call.is_finished) {
+      CheckBody(stream, call);
+    } else {
+      session_.Consume(stream, 0);
+    }
+  }
+}
+
+void Http2Server::Connection::TakeMessages(int32_t stream, Call& call) {
+  const bool is_held = !call.is_known;
   while (call.is_known && TakeMessage(stream, call)) {
   }
-  // As in HTTP/1.1, each connection may have one body that waits.
-  const bool may_wait = call.kind == Call::Kind::kPost && calls_.size() == 1;
-  if (!call.in.empty() && call.upload != Call::Upload::kAdmitted && !may_wait &&
-      !server_.MakeRoomForInput(PartialOf(call)) && !call.is_finished) {
+  if (!call.in.empty() && call.upload != Call::Upload::kAdmitted &&
+      !server_.MakeRoomForMessages() && !call.is_finished) {
     Refuse(stream,
            absl::UnavailableError("too many concurrent large messages; "
                                   "the request was not applied, retry"));
@@ -512,7 +558,7 @@ bool Http2Server::Connection::TakeMessage(int32_t stream, Call& call) {
   }
   std::string message = call.in.substr(kPrefixBytes, length);
   call.in.erase(0, kPrefixBytes + length);
-  PartialOf(call).bytes -= kPrefixBytes + length;
+  CountInput(call);
   if (call.upload != Call::Upload::kNone) {
     call.upload = Call::Upload::kComplete;
     call.in.shrink_to_fit();
@@ -538,18 +584,19 @@ void Http2Server::Connection::OnBudget(int32_t stream, bool admitted) {
   if (!admitted) return Refuse(stream, absl::UnavailableError(kUploadStalled));
   call.progress_at = server_.loop_.now();
   call.upload = Call::Upload::kAdmitted;
+  CountInput(call);
   session_.WidenWindow(stream);
   session_.Consume(stream, std::exchange(call.withheld, 0));
 }
 
 // UploadBudget does the same for the large ones.
-void Http2Server::Connection::RefuseStalledUploads(const Partial& partial) {
+void Http2Server::Connection::RefuseStalledMessages() {
   const Time since = server_.loop_.now() -
                      UploadBudget::kChecksMax * UploadBudget::kCheckInterval;
   for (const auto& [stream, call] : calls_) {
     const bool is_large = call.upload == Call::Upload::kWaits ||
                           call.upload == Call::Upload::kAdmitted;
-    if (&PartialOf(call) == &partial && !call.in.empty() && !is_large &&
+    if (call.kind == Call::Kind::kGrpc && !call.in.empty() && !is_large &&
         call.progress_at <= since)
       Refuse(stream, absl::UnavailableError(kUploadStalled));
   }
@@ -776,14 +823,14 @@ void Http2Server::CloseStalled(size_t count, Duration timeout) {
   });
 }
 
-bool Http2Server::MakeRoomForInput(Partial& partial) {
-  const size_t limit = partial.bytes_max + kMessagesMax * message_bytes_max_;
-  if (partial.bytes > limit && loop_.now() >= partial.next_sweep) {
-    partial.next_sweep = loop_.now() + UploadBudget::kCheckInterval;
+bool Http2Server::MakeRoomForMessages() {
+  const size_t limit = partial_bytes_max_ + kMessagesMax * message_bytes_max_;
+  if (partial_bytes_ > limit && loop_.now() >= next_sweep_) {
+    next_sweep_ = loop_.now() + UploadBudget::kCheckInterval;
     for (const auto& [number, connection] : connections_)
-      connection->RefuseStalledUploads(partial);
+      connection->RefuseStalledMessages();
   }
-  return partial.bytes <= limit;
+  return partial_bytes_ <= limit;
 }
 
 void Http2Server::SayGoodbye() {

@@ -18,8 +18,10 @@
 //   - a call with a longer message than `message_bytes_max` ends with RESOURCE_EXHAUSTED,
 //     also after gzip, and a POST with a longer body gets 413;
 //   - large messages share kMessagesMax times as much, and wait for that by flow control
-//     (upload_budget.h). What arrives meanwhile has one limit for gRPC and one for POSTs. At that,
-//     the stalled ones are refused, and new ones only if that is not enough;
+//     (upload_budget.h). What arrives meanwhile has a limit for gRPC. At that, the stalled calls
+//     are refused, and new ones only if that is not enough;
+//   - a connection whose bodies without a share exceed kBufferedBytesMax gets narrow windows, so
+//     that they wait at the client. They are refused only if it ignores those;
 //   - one with more than kHeaderBytesMax of headers is reset;
 //   - so is one that sends kIgnoredMax messages while it leaves kUnreadBytesMax unread.
 //     Whoever sends without being asked must pace itself by Unread.
@@ -68,6 +70,7 @@ class Http2Server final : public HttpReplies {
   static constexpr size_t kMessagesMax = 8;
   static constexpr int kIgnoredMax = 5'000;
   static constexpr size_t kHeaderBytesMax = 32 * 1024;  // As in HTTP/1.
+  static constexpr size_t kBufferedBytesMax = 1024 * 1024;
   static constexpr size_t kUnreadPageBytesMax = 512 * 1024;
   static constexpr size_t kUnreadBytesMax = 32 * 1024 * 1024;
 
@@ -97,10 +100,7 @@ class Http2Server final : public HttpReplies {
     log_ = std::move(log);
   }
 
-  void SetPartialBytesMax(size_t of_messages, size_t of_bodies) {
-    messages_.bytes_max = of_messages;
-    bodies_.bytes_max = of_bodies;
-  }
+  void SetPartialBytesMax(size_t bytes) { partial_bytes_max_ = bytes; }
 
   // For a POST.
   void Answer(HttpId id, HttpAnswer answer) override;
@@ -134,16 +134,10 @@ class Http2Server final : public HttpReplies {
 
  private:
   class Connection;
-  // Requests of one kind that have not come whole.
-  struct Partial {
-    size_t bytes = 0;
-    size_t bytes_max = 64 * 1024 * 1024;
-    Time next_sweep;  // For stalled ones.
-  };
 
   Connection* ConnectionOf(GrpcId id) const;
-  // Whether they are within their limit, once stalled ones have been refused.
-  bool MakeRoomForInput(Partial& partial);
+  // Whether gRPC's messages are within their limit, once stalled ones have been refused.
+  bool MakeRoomForMessages();
 
   EventLoop& loop_;
   GrpcCalls* calls_;
@@ -155,8 +149,9 @@ class Http2Server final : public HttpReplies {
   bool holds_grpc_ = false;
   std::function<void(absl::string_view)> log_ = [](absl::string_view) {};
   UploadBudget uploads_;
-  Partial messages_;
-  Partial bodies_;
+  size_t partial_bytes_ = 0;  // Of gRPC messages that have not come whole.
+  size_t partial_bytes_max_ = 64 * 1024 * 1024;
+  Time next_sweep_;  // For stalled messages.
   size_t unsent_bytes_ = 0;
   uint64_t last_connection_ = 0;
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;

@@ -27,6 +27,18 @@ constexpr size_t kWriteBytes = 192 * 1024;
 // A small response waits behind all that the socket holds, which would otherwise be megabytes.
 constexpr int kUnsentInSocketBytes = 128 * 1024;
 constexpr int32_t kWideWindowBytes = 1024 * 1024;
+// The library reopens a window once half of it is used. A narrowed client has almost 64 KiB less
+// than the library believes, and must still get that far.
+constexpr int32_t kRestoredWindowBytes = 2 * NGHTTP2_INITIAL_WINDOW_SIZE;
+
+// SETTINGS frames with only SETTINGS_INITIAL_WINDOW_SIZE. The library is given the default, and the
+// client gets the narrow one in its place. The library would enforce a lower window from the
+// acknowledgement on, but Go's client still sends DATA after that which it had scheduled before.
+constexpr absl::string_view kDefaultWindowFrame(
+    "\0\0\6\4\0\0\0\0\0\0\4\0\0\xff\xff", 15);
+constexpr absl::string_view kNarrowWindowFrame(
+    "\0\0\6\4\0\0\0\0\0\0\4\0\0\x04\x00", 15);
+static_assert(Http2Session::kNarrowWindowBytes == 0x0400);
 
 absl::string_view TextOf(const uint8_t* bytes, size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
@@ -159,8 +171,11 @@ bool Http2Session::Start() {
       {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings,
                           std::size(settings));
-  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0,
-                                        8 * kWideWindowBytes);
+  // A client of JSON gets less, since NarrowWindows cannot hold back what is in flight.
+  nghttp2_session_set_local_window_size(
+      session_, NGHTTP2_FLAG_NONE, 0,
+      wire_->offers_http1() ? kWideWindowBytes
+                            : static_cast<int32_t>(kConnectionWindowBytes));
   is_added_ = loop_.Add(wire_->socket().get(), wants_, this).ok();
   return is_added_ && Write();
 }
@@ -206,7 +221,8 @@ bool Http2Session::Write() {
       const ssize_t bytes = nghttp2_session_mem_send(session_, &next);
       if (bytes < 0) return false;
       if (bytes == 0) break;
-      out_.Append(TextOf(next, static_cast<size_t>(bytes)));
+      const absl::string_view frame = TextOf(next, static_cast<size_t>(bytes));
+      out_.Append(frame == kDefaultWindowFrame ? kNarrowWindowFrame : frame);
     }
     if (out_.empty()) break;
     const absl::StatusOr<Transfer> wrote = wire_->Write(out_.bytes());
@@ -260,6 +276,10 @@ void Http2Session::Resume(int32_t stream) {
 }
 
 void Http2Session::Consume(int32_t stream, size_t bytes) {
+  if (is_narrowed_ && nghttp2_session_get_stream_effective_local_window_size(
+                          session_, stream) < kRestoredWindowBytes)
+    nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream,
+                                          kRestoredWindowBytes);
   nghttp2_session_consume_stream(session_, stream, bytes);
   WriteSoon();
 }
@@ -267,6 +287,14 @@ void Http2Session::Consume(int32_t stream, size_t bytes) {
 void Http2Session::WidenWindow(int32_t stream) {
   nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, stream,
                                         kWideWindowBytes);
+  WriteSoon();
+}
+
+void Http2Session::NarrowWindows() {
+  is_narrowed_ = true;
+  const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
+                                      NGHTTP2_INITIAL_WINDOW_SIZE};
+  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, &window, 1);
   WriteSoon();
 }
 

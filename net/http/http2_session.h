@@ -34,6 +34,8 @@ class Http2Session final : private FdHandler {
  public:
   static constexpr uint32_t kStreamsMax = 10'000;  // At a time.
   static constexpr size_t kQueuedFramesMax = size_t{4} * kStreamsMax;
+  static constexpr size_t kNarrowWindowBytes = 1024;
+  static constexpr size_t kConnectionWindowBytes = 8 * 1024 * 1024;
 
   using Fields = std::vector<std::pair<absl::string_view, absl::string_view>>;
 
@@ -96,6 +98,9 @@ class Http2Session final : private FdHandler {
   void Consume(int32_t stream, size_t bytes);
   // For a large upload.
   void WidenWindow(int32_t stream);
+  // Lowers the window of each stream, open or future, to kNarrowWindowBytes until its next Consume.
+  // The session does not enforce that window, and one window of the connection may be in flight.
+  void NarrowWindows();
   // With ENHANCE_YOUR_CALM.
   void Reset(int32_t stream);
   // The same, for a failure of the server.
@@ -109,6 +114,7 @@ class Http2Session final : private FdHandler {
   void WriteSoon();
 
   const Stream& wire() const { return *wire_; }
+  bool is_narrowed() const { return is_narrowed_; }
   InputDelay& input_delay() { return input_delay_; }
   // Whether the client's flow control stops this stream in particular.
   bool IsBlocked(int32_t stream) const;
@@ -131,6 +137,7 @@ class Http2Session final : private FdHandler {
   const bool lingers_;
   bool is_muted_;
   bool is_added_ = false;
+  bool is_narrowed_ = false;
   Interest wants_{.read = true};
   nghttp2_session* session_ = nullptr;
   std::optional<int32_t> last_stream_;  // That GOAWAY names.

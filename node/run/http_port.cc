@@ -104,10 +104,7 @@ absl::Status HttpPort::Open(const ClientTls& tls) {
   Http2Server& http2 = etcd_grpc_->server();
   http2.ServeHttp(pages, etcd_json_http2_.get());
   etcd_json_http2_->SetReplies(&http2);
-  // HTTP/1.1 queues a body on each connection, and TLS moves those clients to HTTP/2 unasked.
-  http2.SetPartialBytesMax(
-      RequestMemory(config_),
-      std::max<size_t>(RequestMemory(config_), config_.memory_max() / 2));
+  http2.SetPartialBytesMax(RequestMemory(config_));
   http2.SetLog(ClientLog());
   Reclaim();
   const std::string there = ToString(address);
