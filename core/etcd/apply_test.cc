@@ -48,6 +48,20 @@ class ApplyTest : public testing::Test {
   int64_t time_ = 0;
 };
 
+// As before a FLUSHALL in the same step, which leaves no revision to stream it from.
+TEST_F(ApplyTest, AnAnswerThatIsCopiedAtOnceMayHaveAllThatIsInMemory) {
+  constexpr size_t kValueBytes = 1 << 20;
+  constexpr size_t kKeys = ValueReader::kBytesMax / kValueBytes + 2;
+  for (size_t i = 0; i < kKeys; ++i)
+    Do(Put{absl::StrCat("k", i), std::string(kValueBytes, 'v')});
+  const Operation all{Range{.keys = {"k", "l"}}};
+  EXPECT_NE(Refused(Txn{.success = {all, all, all}}), Refusal());
+  const Answer answer = Do(DeleteRange{.keys = {"k", "l"}, .prev_kv = true});
+  const auto* const deletion = std::get_if<DeleteAnswer>(&answer.is);
+  ASSERT_NE(deletion, nullptr);
+  EXPECT_EQ(deletion->previous.size(), kKeys);
+}
+
 // A member that lies may write any request. All nodes apply it, and write a snapshot some time.
 TEST_F(ApplyTest, NoNumberMakesAStoreThatCannotBeRead) {
   constexpr int64_t kMax = std::numeric_limits<int64_t>::max();

@@ -6,12 +6,19 @@
 #include <utility>
 #include <variant>
 
-#include "absl/strings/str_cat.h"
 #include "core/etcd/read.h"
 #include "core/etcd/refusals.h"
 
 namespace distdb::etcd {
 namespace {
+
+constexpr size_t kTooManyBytes = SIZE_MAX;
+
+// An answer may have all that is in memory, but not many times over.
+size_t CopiedBytesMax(const Store& store) {
+  return ValueReader::kBytesMax + store.snapshot_bytes() +
+         store.history()->MemoryBytes();
+}
 
 bool MayChange(const Operation& operation, const KeyRange& keys) {
   if (const auto* const put = std::get_if<Put>(&operation.is))
@@ -151,8 +158,7 @@ Sliced<DeleteAnswer> TxnWriter::Do(const DeleteRange& range) {
 }
 
 RangeAnswer TxnWriter::Read(Range range, bool is_previous) {
-  if (keys_ == AnswerKeys::kNone || copied_bytes_ > ValueReader::kBytesMax)
-    return {};
+  if (keys_ == AnswerKeys::kNone || copied_bytes_ == kTooManyBytes) return {};
   std::optional<Found> found;
   if (keys_ == AnswerKeys::kFew) {
     const size_t before = budget_;
@@ -163,12 +169,13 @@ RangeAnswer TxnWriter::Read(Range range, bool is_previous) {
       return {.is_deferred = true};
     }
   } else {
-    const size_t room = ValueReader::kBytesMax - copied_bytes_ + 1;
+    const size_t bytes_max = CopiedBytesMax(store_);
+    const size_t room = bytes_max - std::min(bytes_max, copied_bytes_);
     size_t left = room;
     found = ReadWithin(left, range, store_, reader_);
     slicer_.Spend(room - left);
     if (!found.has_value()) {
-      copied_bytes_ += room;
+      copied_bytes_ = kTooManyBytes;
       return {};
     }
   }
@@ -208,10 +215,10 @@ Revision TxnWriter::RevisionOf(const KeyRange& keys, bool is_previous) const {
 void TxnWriter::Complete(Answer& answer) {
   if (!reader_.ok()) {
     answer.is = LacksResponse(reader_.status());
-  } else if (copied_bytes_ > ValueReader::kBytesMax) {
+  } else if (copied_bytes_ == kTooManyBytes) {
     answer.is = LacksResponse(absl::ResourceExhaustedError(
-        absl::StrCat("it reads more than ", ValueReader::kBytesMax >> 20,
-                     " MiB at once; read them with a range of its own")));
+        "it reads more than this node can hold at once; read these keys with "
+        "a range of its own"));
   } else {
     answer.deferred = std::move(deferred_);
   }
