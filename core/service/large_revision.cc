@@ -1,12 +1,12 @@
 #include "core/service/large_revision.h"
 
-#include <algorithm>
+#include <cstdint>
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "core/check.h"
 #include "core/service/events.h"
-#include "core/service/scans.h"
 
 namespace distdb::service {
 namespace {
@@ -21,30 +21,35 @@ absl::Status EventsWereCompacted() {
 }  // namespace
 
 LargeRevision::LargeRevision(Host* host, StreamId stream, CreateWatch watch,
-                             uint64_t first, uint64_t end)
+                             uint64_t first, uint64_t end,
+                             std::function<void()> last_chance)
     : host_(*host),
       stream_(stream),
       watch_(std::move(watch)),
       revision_(host->store().history()->At(first).revision),
       header_revision_(host->store().history()->now()),
-      pin_(host->store().history()->Pin(
-          revision_, PinnedBytesMax(*host->store().history(), revision_))),
+      pin_(host->store().history()->Pin(revision_, SIZE_MAX,
+                                        std::move(last_chance))),
+      pinned_bytes_max_(PinnedBytesMax(*host->store().history(), revision_)),
       first_(first - host->store().history()->FirstOf(revision_)),
       end_(first_ + end - first),
       next_(first_),
-      advanced_at_(host->Now()) {}
+      pace_(host, stream) {}
 
-absl::Status LargeRevision::CheckPin(Duration patience) {
+absl::Status LargeRevision::CheckPin() {
   const KeyHistory* const history = host_.store().history();
-  if (history == nullptr || revision_ >= history->compacted())
-    return absl::OkStatus();
-  const Time now = host_.Now();
-  pinned_until_ = std::min(pinned_until_, now + Scans::kPinTime);
-  const bool has_stalled =
-      host_.Unread(stream_) > 0 && now >= advanced_at_ + patience;
-  if ((has_stalled || now >= pinned_until_) && host_.IsShortOfSpace())
+  const bool holds_up_writes = history != nullptr &&
+                               revision_ < history->compacted() &&
+                               host_.IsShortOfSpace();
+  if ((holds_up_writes && pace_.HasStalled()) ||
+      !pace_.Check(revision_, pinned_bytes_max_, bytes_left_))
     return EventsWereCompacted();
   return absl::OkStatus();
+}
+
+void LargeRevision::Hurry() {
+  is_last_chance_ = true;
+  pace_.Hurry();
 }
 
 absl::Status LargeRevision::Advance(size_t slice_bytes) {
@@ -54,7 +59,7 @@ absl::Status LargeRevision::Advance(size_t slice_bytes) {
     return EventsWereCompacted();
   const uint64_t base = history->FirstOf(revision_);
   if (base + end_ > history->end()) return EventsWereCompacted();
-  advanced_at_ = host_.Now();
+  pace_.NoteServed();
   if (is_measured_) return Send(base, slice_bytes);
   Measure(base, slice_bytes);
   return absl::OkStatus();
@@ -96,7 +101,8 @@ absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
   // Only a state transfer that has replaced a corrupted store makes the passes differ.
   if (bytes > bytes_left_ || (next == end_ && bytes < bytes_left_))
     return EventsWereCompacted();
-  has_prefetched_ = !has_prefetched_ && host_.Prefetch(stream_, stored);
+  has_prefetched_ =
+      !has_prefetched_ && !is_last_chance_ && host_.Prefetch(stream_, stored);
   if (has_prefetched_) return absl::OkStatus();
 
   WatchUpdate update{.id = watch_.id};

@@ -3,17 +3,21 @@
 //
 // It takes two passes, as a large range does (scans.h). The first adds up the size, which gRPC
 // sends ahead of a message. The second sends the parts of that message, or fragments.
+//
+// If it cannot keep its revision, it is completed in memory (pace.h).
 
 #ifndef DISTDB_CORE_SERVICE_LARGE_REVISION_H_
 #define DISTDB_CORE_SERVICE_LARGE_REVISION_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 
 #include "absl/status/status.h"
 #include "core/service/host.h"
 #include "core/service/messages.h"
+#include "core/service/pace.h"
 #include "core/types.h"
 
 namespace distdb::service {
@@ -21,16 +25,19 @@ namespace distdb::service {
 class LargeRevision {
  public:
   // `host` outlives it. The changes from `first` to before `end` are of one revision, and the
-  // first is an event of the watch.
+  // first is an event of the watch. See KeyHistory::Pin for `last_chance`.
   LargeRevision(Host* host, StreamId stream, CreateWatch watch, uint64_t first,
-                uint64_t end);
+                uint64_t end, std::function<void()> last_chance);
 
   // Works for about `slice_bytes`. After an error, the response cannot be completed.
   absl::Status Advance(size_t slice_bytes);
   bool is_done() const { return is_measured_ && bytes_left_ == 0; }
-  // To be called regularly. Fails if writes need the space of its compacted revision, and it has
-  // kept that for Scans::kPinTime, or its client has stalled for `patience`.
-  absl::Status CheckPin(Duration patience);
+  // To be called regularly. Fails as Pace::Check does, or if its client has stalled while writes
+  // need the space of its compacted revision.
+  absl::Status CheckPin();
+  // For `last_chance`: from now on it waits neither for its client nor for a prefetch.
+  void Hurry();
+  bool Hurries() const { return pace_.Hurries(bytes_left_); }
 
   const CreateWatch& watch() const { return watch_; }
 
@@ -45,6 +52,7 @@ class LargeRevision {
   const Revision revision_;
   const Revision header_revision_;
   const std::shared_ptr<const void> pin_;
+  const size_t pinned_bytes_max_;
   // These count from the revision's first change, since a state transfer renumbers all changes.
   const uint64_t first_;
   const uint64_t end_;
@@ -52,8 +60,8 @@ class LargeRevision {
   size_t bytes_left_ = 0;  // Host::EventBytes.
   bool is_measured_ = false;
   bool has_prefetched_ = false;  // The values of the next part.
-  Time advanced_at_;
-  Time pinned_until_ = kNever;
+  bool is_last_chance_ = false;
+  Pace pace_;
 };
 
 }  // namespace distdb::service

@@ -11,7 +11,6 @@
 #include "core/etcd/refusals.h"
 #include "core/knob.h"
 #include "core/service/events.h"
-#include "core/service/stall.h"
 
 namespace distdb::service {
 namespace {
@@ -108,6 +107,7 @@ Scans::Scan& Scans::Start(StreamId stream, Phase phase, Revision revision) {
   const KeyHistory& history = *host_.store().history();
   Scan scan{.stream = stream,
             .phase = phase,
+            .pace = {&host_, stream},
             .oldest = revision,
             .pin = history.Pin(revision),
             .revision = revision,
@@ -142,8 +142,10 @@ void Scans::Pin(Scan& scan, Revision oldest) {
 void Scans::CompleteAtOnce(StreamId stream) {
   if (!scans_.contains(stream)) return;
   Scan& scan = scans_.at(stream);
-  scan.prefetches = false;
-  while (!queued_.contains(stream) && (!IsLarge(scan) || host_.HasRoom())) {
+  scan.is_last_chance = true;
+  scan.pace.Hurry();
+  queued_.erase(stream);
+  while (!IsLarge(scan) || scan.pace.Hurries(scan.next.bytes_after)) {
     size_t budget = slice_bytes_;
     if (Serve(stream, scan, budget)) return End(stream);
   }
@@ -151,8 +153,9 @@ void Scans::CompleteAtOnce(StreamId stream) {
 
 bool Scans::Waits(StreamId stream) const {
   const Scan& scan = scans_.at(stream);
-  return (!scan.hurries && host_.Unread(stream) > slice_bytes_) ||
-         queued_.contains(stream) || (!has_room_ && IsLarge(scan));
+  if (queued_.contains(stream)) return true;
+  if (scan.pace.Hurries(scan.next.bytes_after)) return false;
+  return host_.Unread(stream) > slice_bytes_ || (!has_room_ && IsLarge(scan));
 }
 
 void Scans::End(StreamId stream) {
@@ -196,7 +199,7 @@ void Scans::Tick() {
 
 bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
   const KeyHistory* const history = host_.store().history();
-  scan.served_at = host_.Now();
+  scan.pace.NoteServed();
   absl::Status status;
   if (history == nullptr || scan.oldest < history->intact() ||
       scan.revision > history->now()) {
@@ -274,7 +277,8 @@ size_t Scans::SortedBytesMax() const {
 
 bool Scans::MayGoOnSorting(StreamId stream, const Scan& scan) const {
   const size_t own = SortedBytes(scan);
-  if (own <= slice_bytes_ || stream == admitted_) return true;
+  if (own <= slice_bytes_ || stream == admitted_ || scan.is_last_chance)
+    return true;
   const bool overtakes = !queued_.empty() && *queued_.begin() < stream;
   return !overtakes && AllSortedBytes() - own <= SortedBytesMax();
 }
@@ -296,9 +300,7 @@ void Scans::FailStalledSorts() {
   for (auto at = scans_.begin();
        at != scans_.end() && bytes > SortedBytesMax();) {
     const auto& [stream, scan] = *at++;
-    if (SortedBytes(scan) == 0 || host_.Unread(stream) == 0 ||
-        host_.Now() < scan.served_at + kStallTime)
-      continue;
+    if (SortedBytes(scan) == 0 || !scan.pace.HasStalled()) continue;
     bytes -= SortedBytes(scan);
     Fail(stream, absl::UnavailableError(
                      "the client stopped reading a sorted range while others "
@@ -308,23 +310,12 @@ void Scans::FailStalledSorts() {
 }
 
 void Scans::FailOvertaken() {
-  const Time now = host_.Now();
-  check_at_ = now + kSecond;
-  const KeyHistory* const history = host_.store().history();
+  check_at_ = host_.Now() + kSecond;
   for (auto at = scans_.begin(); at != scans_.end();) {
     auto& [stream, scan] = *at++;
-    if (history != nullptr && scan.oldest >= history->compacted()) continue;
-    scan.fails_at = std::min(
-        scan.fails_at, now + Lowered(Knob::kScanPinNanoseconds, kPinTime));
-    const bool is_pinned =
-        history != nullptr && scan.oldest >= history->intact();
-    scan.hurries =
-        is_pinned && scan.pinned_bytes_max != SIZE_MAX &&
-        (host_.IsShortOfSpace() ||
-         history->CompactedBytesFrom(scan.oldest) > scan.pinned_bytes_max);
-    const bool lacks_space =
-        host_.IsShortOfSpace() || (scan.hurries && !host_.HasRoom());
-    if (now < scan.fails_at || (is_pinned && !lacks_space)) continue;
+    if (scan.pace.Check(scan.oldest, scan.pinned_bytes_max,
+                        scan.next.bytes_after))
+      continue;
     Fail(stream, WasCompacted());
     End(stream);
   }
@@ -360,7 +351,7 @@ std::optional<std::vector<etcd::KeyValueView>> Scans::NextSlice(
   }
   const bool is_first_pass =
       scan.phase == Phase::kMeasuring || scan.phase == Phase::kSorting;
-  if (!scan.prefetches ||
+  if (scan.is_last_chance ||
       !host_.Prefetch(stream,
                       StoredValuesOf(is_first_pass ? FirstPassOf(current.range)
                                                    : etcd::Range(current.range),

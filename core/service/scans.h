@@ -9,12 +9,12 @@
 // A slice whose values are not cached waits until the host has fetched them.
 //
 // A scan outlives the compaction of its revision as long as its pin holds (KeyHistory::Pin), but
-// only by kPinTime if the host is short of space. It fails with Unavailable after that, or when
-// FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC message
-// by then sees that message cut off.
+// only by Pace::kPinTime if the host is short of space. It fails with Unavailable after that, or
+// when FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC
+// message by then sees that message cut off.
 //
-// The response to a transaction or a write stops waiting for its client in all these cases. It
-// fails only if the host has no room for the rest of it.
+// The response to a transaction or a write stops waiting for its client in all these cases
+// (pace.h). It fails only if the host cannot buffer the rest of it.
 
 #ifndef DISTDB_CORE_SERVICE_SCANS_H_
 #define DISTDB_CORE_SERVICE_SCANS_H_
@@ -31,6 +31,7 @@
 #include "absl/status/statusor.h"
 #include "core/etcd/read.h"
 #include "core/service/host.h"
+#include "core/service/pace.h"
 #include "core/service/round_robin.h"
 #include "core/service/sorted_keys.h"
 
@@ -44,7 +45,6 @@ absl::StatusOr<std::vector<etcd::Range>> RangesOfBranch(const etcd::Txn& txn,
 
 class Scans {
  public:
-  static constexpr Duration kPinTime = 30 * kSecond;
   // While other scans hold more than so many slices for sorting, one that needs more than a slice
   // drops its keys, and queues to begin again. Meanwhile stalled clients lose their sorted keys.
   static constexpr size_t kSortedSlicesMax = 256;
@@ -104,6 +104,7 @@ class Scans {
 
     StreamId stream;
     Phase phase;
+    Pace pace;
     std::vector<RangeScan> ranges;
     // These two are set while it compares.
     std::unique_ptr<const etcd::Txn> txn;
@@ -113,13 +114,10 @@ class Scans {
     std::shared_ptr<const void> pin;
     // If the pin itself has no limit: beyond so many compacted bytes, the scan hurries.
     size_t pinned_bytes_max = SIZE_MAX;
-    bool hurries = false;  // It does not wait for its client.
-    bool prefetches = true;
+    bool is_last_chance = false;  // See CompleteAtOnce.
     // Of the store when it started.
     Revision revision = 0;
     Revision compacted = 0;
-    Time fails_at = kNever;
-    Time served_at;
     RangePart next;  // Without its keys.
     // The last slice that had to wait for the disk, and whether it still does.
     std::vector<HeldKey> held;
@@ -130,7 +128,7 @@ class Scans {
   Scan& Start(StreamId stream, Phase phase, Revision revision);
   void AddRange(Scan& scan, etcd::DeferredRange range);
   void Pin(Scan& scan, Revision oldest);
-  // Its revision is about to be discarded, so it waits neither for its client nor for a prefetch.
+  // Its revision is about to be discarded, so it waits for no client, prefetch or other sort.
   void CompleteAtOnce(StreamId stream);
   bool Waits(StreamId stream) const;
   // These take one slice. The last two return whether the scan is complete.

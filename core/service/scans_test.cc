@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/fields.h"
+#include "core/service/pace.h"
 #include "core/service/stall.h"
 #include "core/service/test_util.h"
 #include "core/service/validate.h"
@@ -237,9 +238,8 @@ TEST_F(ScansTest, AWriteWhoseResponseIsLostIsNotReportedAsRefused) {
   Do(etcd::Put{"other", "value"});
   service_.Handle(kStream, {}, etcd::DeleteRange{{"k", "l"}, true});
   for (const auto& command : service_.TakeCommands()) Commit(command);
-  has_room_ = false;
+  may_buffer_ = false;
   store_.Clear(NextVersion());
-  has_room_ = true;
   Pass();
   EXPECT_TRUE(absl::IsDeadlineExceeded(errors_[kStream]));
   EXPECT_EQ(errors_[kStream].message().find("retry"), std::string::npos);
@@ -344,7 +344,7 @@ TEST_F(ScansTest, AStalledClientLosesNothingThatNobodyNeeds) {
   BeginList();
   PutAll('b');
   CompactAll();
-  for (int i = 0; i < 3; ++i) Pass(Scans::kPinTime);
+  for (int i = 0; i < 3; ++i) Pass(Pace::kPinTime);
   has_room_ = false;
   EXPECT_FALSE(service_.AwaitsRoom());
   has_room_ = true;
@@ -354,12 +354,12 @@ TEST_F(ScansTest, AStalledClientLosesNothingThatNobodyNeeds) {
 TEST_F(ScansTest, AStalledClientHoldsScarceSpaceOnlyForAWhile) {
   is_short_of_space_ = true;
   BeginList();
-  Pass(2 * Scans::kPinTime);
+  Pass(2 * Pace::kPinTime);
   PutAll('b');
   CompactAll();
   Pass(kSecond);
   EXPECT_TRUE(errors_[kStream].ok());
-  Pass(Scans::kPinTime);
+  Pass(Pace::kPinTime);
   EXPECT_TRUE(absl::IsUnavailable(errors_[kStream]));
   EXPECT_TRUE(store_.IsFreeing());
 }
@@ -385,16 +385,41 @@ TEST_F(ScansTest, APausedTxnOrDeleteOutlivesItsRevisionIfItFitsInMemory) {
       Ask(Transact{{.success = {{etcd::Range{{"k", "l"}}}}}});
       Ask(etcd::DeleteRange{.keys = {"k", "l"}, .prev_kv = true});
       Do(etcd::Put{"other"});
-      has_room_ = fits;
+      has_room_ = false;
+      may_buffer_ = fits;
       is_short_of_space_ = true;
       lose_revision();
-      for (int i = 0; i < 3; ++i) Pass(Scans::kPinTime);
+      for (int i = 0; i < 3; ++i) Pass(Pace::kPinTime);
       for (const StreamId stream : paused) {
         EXPECT_EQ(errors_[stream].ok(), fits);
         EXPECT_EQ(IsComplete(stream), fits);
       }
     }
   }
+}
+
+TEST_F(ScansTest, OnlyAClientThatReadsMayHaveItsResponseInScarceMemory) {
+  const Transact txn{{.success = {{etcd::Range{{"k", "l"}}}}}};
+  slow_ = {last_stream_ + 1, last_stream_ + 2};
+  const StreamId stalled = Ask(txn);
+  Pass(kStallTime);
+  const StreamId reading = Ask(txn);
+  may_buffer_stalled_ = false;
+  store_.Clear(NextVersion());
+  slow_.clear();
+  Pass(kSecond);
+  EXPECT_TRUE(IsComplete(reading));
+  EXPECT_TRUE(absl::IsUnavailable(errors_[stalled]));
+}
+
+TEST_F(ScansTest, ATxnThatQueuesToSortOutlivesFlushAll) {
+  last_stream_ = FillSortMemory();
+  const StreamId stream = Ask(Transact{
+      {.success = {{etcd::Range{.keys = {"k", "l"},
+                                .target = etcd::SortTarget::kValue}}}}});
+  ASSERT_FALSE(IsComplete(stream));
+  store_.Clear(NextVersion());
+  EXPECT_TRUE(IsComplete(stream));
 }
 
 TEST_F(ScansTest, AStalledListHoldsUpNoOther) {

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/service/pace.h"
 #include "core/service/test_util.h"
 
 namespace distdb::service {
@@ -244,6 +245,7 @@ TEST_F(ManyColdValuesTest,
        APausedTxnOrDeleteSurvivesTheirCompactionIfItFitsInMemory) {
   const etcd::KeyRange few{"x", "y"};
   for (const bool fits : {true, false}) {
+    has_room_ = true;
     for (const char* key : {"x1", "x2", "x3"}) Put(key, 1 << 20);
     const std::set<StreamId> paused =
         slow_ = {last_stream_ + 1, last_stream_ + 2};
@@ -251,16 +253,44 @@ TEST_F(ManyColdValuesTest,
     Ask(etcd::DeleteRange{.keys = few, .prev_kv = true});
     for (size_t i = 0; i < kKeys; ++i) Put(KeyOf(i), kValueBytes);
     Do(etcd::Compact{static_cast<int64_t>(Do(etcd::Put{"other"}).revision)});
-    has_room_ = fits;
+    has_room_ = false;
+    may_buffer_ = fits;
     for (int i = 0; i < 3; ++i) {
       while (store_.IsFreeing()) store_.FreeCleared();
-      Pass(Scans::kPinTime);
+      Pass(Pace::kPinTime);
     }
     EXPECT_EQ(store_.history()->intact(), store_.history()->compacted());
     for (const StreamId stream : paused) {
       EXPECT_EQ(errors_[stream].ok(), fits);
       EXPECT_EQ(sizes_[stream].size(), fits ? 3u : 0u);
     }
+  }
+}
+
+TEST_F(ManyColdValuesTest, SoDoesAPausedWatchResponse) {
+  const etcd::KeyRange few{"x", "y"};
+  for (const bool fits : {true, false}) {
+    for (const char* key : {"x1", "x2", "x3"}) Put(key, 1 << 20);
+    const StreamId stream = Ask(CreateWatch{.keys = few, .prev_kv = true});
+    // It waits for room before its first part.
+    slow_ = {stream};
+    has_room_ = false;
+    Do(etcd::DeleteRange{.keys = few});
+    service_.OnDelivered({.position = position_}, {});
+    slow_.clear();
+    service_.Tick();
+    slow_ = {stream};
+    for (size_t i = 0; i < kKeys; ++i) Put(KeyOf(i), kValueBytes);
+    Do(etcd::Compact{static_cast<int64_t>(Do(etcd::Put{"other"}).revision)});
+    may_buffer_ = fits;
+    for (int i = 0; i < 3; ++i) {
+      while (store_.IsFreeing()) store_.FreeCleared();
+      Pass(Pace::kPinTime);
+    }
+    EXPECT_EQ(store_.history()->intact(), store_.history()->compacted());
+    EXPECT_EQ(errors_[stream].ok(), fits);
+    EXPECT_EQ(sizes_[stream].size(), fits ? 3u : 0u);
+    service_.End(stream);
   }
 }
 

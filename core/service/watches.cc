@@ -172,7 +172,7 @@ void Watches::EndGracePeriods() {
   for (auto at = large_.begin(); at != large_.end();) {
     auto& [stream, large] = *at++;
     streams_.at(stream).excused_until = now + kGracePeriod;
-    if (absl::Status status = large.events.CheckPin(kGracePeriod); !status.ok())
+    if (absl::Status status = large.events.CheckPin(); !status.ok())
       Fail(stream, std::move(status));
   }
   for (auto& [handle, grace] : graces_) {
@@ -466,6 +466,19 @@ void Watches::ServeLarge(StreamId stream) {
     host_.Respond(stream, std::move(response));
 }
 
+void Watches::CompleteLarge(StreamId stream) {
+  if (large_.contains(stream)) large_.at(stream).events.Hurry();
+  while (large_.contains(stream) && large_.at(stream).events.Hurries())
+    ServeLarge(stream);
+}
+
+bool Watches::Waits(StreamId stream) const {
+  const auto large = large_.find(stream);
+  const bool is_large = large != large_.end();
+  if (is_large && large->second.events.Hurries()) return false;
+  return host_.Unread(stream) > kBytesMax || (is_large && !has_room_);
+}
+
 void Watches::ServeBacklog(StreamId stream, size_t& budget) {
   if (large_.contains(stream)) {
     budget = 0;
@@ -501,9 +514,11 @@ size_t Watches::CatchUp(Handle handle) {
     const uint64_t first = slice.changes.front();
     CreateWatch request = watch.request;
     request.prev_kv &= history.At(first).revision > compacted;
-    large_.emplace(watch.stream,
-                   Large{{&host_, watch.stream, std::move(request), first,
-                          slice.changes.back() + 1}});
+    large_.emplace(
+        watch.stream,
+        Large{{&host_, watch.stream, std::move(request), first,
+               slice.changes.back() + 1,
+               [this, stream = watch.stream] { CompleteLarge(stream); }}});
     watch.sent_at = host_.Now();
     grace_ends_at_ = std::min(grace_ends_at_, host_.Now() + kGracePeriod);
   } else if (!slice.changes.empty()) {

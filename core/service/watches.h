@@ -59,9 +59,8 @@ class Watches {
   Watches(Host* host, Duration progress_interval)
       : host_(*host),
         progress_interval_(progress_interval),
-        lagging_(host, kBytesMax, [this](StreamId stream) {
-          return !has_room_ && large_.contains(stream);
-        }) {}
+        lagging_(host, /*unread_max=*/SIZE_MAX,
+                 [this](StreamId stream) { return Waits(stream); }) {}
   Watches(const Watches&) = delete;
   Watches& operator=(const Watches&) = delete;
 
@@ -169,6 +168,10 @@ class Watches {
   Slice NextSlice(Watch& watch) const;
   void ServeBacklog(StreamId stream, size_t& budget);
   void ServeLarge(StreamId stream);
+  // The stream's large revision is about to be discarded.
+  void CompleteLarge(StreamId stream);
+  // For its client, or for memory.
+  bool Waits(StreamId stream) const;
   void Fail(StreamId stream, absl::Status why);
   // False: a watch of the stream is still unsynced.
   bool TryProgress(StreamId stream);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <random>
 #include <set>
@@ -525,30 +526,52 @@ TEST_F(LargeRevisionTest, ItSurvivesTheCompactionThatRelievesAFullNode) {
 
 TEST_F(LargeRevisionTest, AClientThatBarelyReadsHoldsScarceSpaceOnlyForAWhile) {
   is_short_of_space_ = true;
-  Fill(100, 100'000);
-  Watch(1, "k", "l");
-  DeleteAll();
-  PauseAfterFirstPart(1);
-  CompactAll();
-  slow_.clear();
-  for (int step = 0; step < 10; ++step) {
-    now_ = now_ + Watches::kGracePeriod;
-    service_.Tick();
+  for (const StreamId stream : {1, 2}) {
+    may_buffer_ = stream == 1;
+    Fill(100, 100'000);
+    Watch(stream, "k", "l");
+    DeleteAll();
+    PauseAfterFirstPart(stream);
+    CompactAll();
+    for (int step = 0; step < 10; ++step) {
+      slow_.clear();
+      now_ = now_ + Watches::kGracePeriod;
+      service_.Tick();
+    }
+    slow_.insert(stream);
+    Pass(kSecond);
+    EXPECT_TRUE(store_.IsFreeing());
+    service_.End(stream);
   }
-  EXPECT_TRUE(absl::IsUnavailable(errors_[1]));
+  EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100)));
+  EXPECT_TRUE(absl::IsUnavailable(errors_[2]));
 }
 
-TEST_F(LargeRevisionTest, FlushAllFailsAnOpenResponseAndNeverShortensIt) {
-  Fill(100, 100'000);
-  Watch(1, "k", "l");
-  DeleteAll();
-  PauseAfterFirstPart(1);
-  Put("other", "v");
-  store_.Clear(NextVersion());
-  slow_.clear();
-  Run();
-  EXPECT_EQ(responses_[1].size(), 2u);
-  EXPECT_TRUE(absl::IsUnavailable(errors_[1]));
+TEST_F(LargeRevisionTest, AnOpenResponseOutlivesItsRevisionIfItFitsInMemory) {
+  const std::function<void()> losses[] = {
+      [this] { store_.Clear(NextVersion()); }, [this] { store_.TakeKeys(); },
+      [this] { store_.history()->GoOnFrom(service_.revision() + 10); }};
+  StreamId stream = 0;
+  for (const auto& lose_revision : losses) {
+    for (const bool fits : {true, false}) {
+      Fill(100, 100'000);
+      Watch(++stream, "k", "l");
+      DeleteAll();
+      PauseAfterFirstPart(stream);
+      Put("other", "v");
+      may_buffer_ = fits;
+      lose_revision();
+      if (fits) {
+        EXPECT_THAT(Joined(stream), ElementsAre(Keys(0, 100)));
+      } else {
+        slow_.clear();
+        Run();
+        EXPECT_EQ(responses_[stream].size(), 2u);
+      }
+      EXPECT_EQ(absl::IsUnavailable(errors_[stream]), !fits);
+      service_.End(stream);
+    }
+  }
 }
 
 TEST_F(LargeRevisionTest, ACompactionCancelsNoWatchThatWaitsForItsSlices) {

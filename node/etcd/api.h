@@ -105,6 +105,8 @@ class EtcdApi : private service::Host {
     std::function<bool()> has_leader;
     std::function<bool()> has_data;
     std::function<bool()> has_room;
+    std::function<bool(size_t bytes, bool has_stalled)> may_buffer =
+        [](size_t, bool) { return true; };
     std::function<bool()> has_grants = [] { return false; };
     std::function<void(absl::string_view)> log = [](absl::string_view) {};
   };
@@ -225,6 +227,9 @@ class EtcdApi : private service::Host {
   bool Prefetch(StreamId id, absl::Span<const Value> values) override;
   bool IsPrefetching(StreamId id) const override;
   bool HasRoom() const override { return options_.has_room(); }
+  bool MayBuffer(size_t bytes, bool has_stalled) const override {
+    return options_.may_buffer(bytes, has_stalled);
+  }
 
   const Options options_;
   Backend& backend_;

@@ -97,13 +97,13 @@ class JsonReply final : public EtcdReply {
     }
     is_streaming_ = true;
     is_partial_ = !is_last;
-    http_.Say(id_, std::move(json) + (is_last ? "\n" : ""));
+    SayPart(std::move(json) + (is_last ? "\n" : ""));
     return absl::OkStatus();
   }
   absl::Status SendEvents(WatchPart part) override {
     is_streaming_ = true;
     is_partial_ = part.bytes_after > 0;
-    http_.Say(id_, PartToJson(part));
+    SayPart(PartToJson(part));
     return absl::OkStatus();
   }
 
@@ -122,6 +122,12 @@ class JsonReply final : public EtcdReply {
   size_t Unread() const override { return http_.Unread(id_); }
 
  private:
+  void SayPart(std::string json) {
+    // All parts may wait in memory, where spare capacity would count too.
+    json.shrink_to_fit();
+    http_.Say(id_, std::move(json));
+  }
+
   HttpReplies& http_;
   const HttpId id_;
   const EtcdMethod& method_;

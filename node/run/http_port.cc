@@ -38,6 +38,10 @@ namespace {
 constexpr Duration kAwaitInterval = 20 * kMillisecond;
 constexpr Duration kAwaitMax = 5 * kSecond;
 
+// Responses that would otherwise fail may take half of the memory that a node leaves beside
+// memory_max (node/config/memory_limit.h).
+constexpr uint64_t kBufferedPercent = 150;
+
 // Under grants: this node, and the other endpoints of its grant.
 std::optional<NodeSet> TrustedByClients(const LocalReplica& local) {
   if (local.is_loading() || local.replica().grants() == nullptr)
@@ -194,6 +198,12 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   etcd.has_data = [this] { return HasItsData(local_.replica()); };
   etcd.has_grants = [this] { return local_.replica().grants() != nullptr; };
   etcd.has_room = [this] { return UnsentBytes() <= UnsentBytesMax(); };
+  etcd.may_buffer = [this](size_t bytes, bool has_stalled) {
+    const uint64_t percent =
+        has_stalled ? kMemoryScarcePercent : kBufferedPercent;
+    return local_.memory().used() + bytes <
+           backend_.MemoryMax() / 100 * percent;
+  };
   etcd.log = ClientLog();
   return etcd;
 }
