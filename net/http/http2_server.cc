@@ -1,8 +1,5 @@
 #include "net/http/http2_server.h"
 
-#include <google/protobuf/io/gzip_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
-
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -11,17 +8,19 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/types/span.h"
 #include "core/check.h"
-#include "net/http/chunk_queue.h"
 #include "net/http/door.h"
+#include "net/http/grpc_encoding.h"
+#include "net/http/http2_call.h"
 #include "net/http/http2_session.h"
 #include "net/socket.h"
 #include "net/stream.h"
 
 namespace distdb {
 namespace {
+
+using Call = Http2Call;
 
 // In front of each message: whether it is compressed, and its length.
 constexpr size_t kPrefixBytes = 5;
@@ -43,68 +42,6 @@ constexpr size_t kNarrowedBytesMax =
 constexpr absl::string_view kOverloaded =
     "too many requests: this node is overloaded, so the request was not "
     "applied; retry later";
-
-// As gRPC has the text of a status in a header.
-std::string Escaped(absl::string_view text) {
-  std::string escaped;
-  for (const char letter : text) {
-    if (letter < ' ' || letter > '~' || letter == '%') {
-      absl::StrAppendFormat(&escaped, "%%%02X",
-                            static_cast<unsigned char>(letter));
-    } else {
-      escaped += letter;
-    }
-  }
-  return escaped;
-}
-
-// Stops behind `bytes_max`. False: it is corrupt.
-bool Gunzip(std::string& message, size_t bytes_max) {
-  google::protobuf::io::ArrayInputStream source(
-      message.data(), static_cast<int>(message.size()));
-  google::protobuf::io::GzipInputStream gzip(&source);
-  std::string plain;
-  const void* piece = nullptr;
-  int bytes = 0;
-  while (plain.size() <= bytes_max && gzip.Next(&piece, &bytes)) {
-    plain.append(static_cast<const char*>(piece), static_cast<size_t>(bytes));
-  }
-  message = std::move(plain);
-  return gzip.ZlibErrorCode() >= 0;
-}
-
-// One request and its answer.
-struct Call {
-  enum class Kind : uint8_t { kUnknown, kGrpc, kPage, kPost };
-  // Of a large message. It keeps its share until the call ends, or others need it.
-  enum class Upload : uint8_t { kNone, kWaits, kAdmitted, kComplete };
-
-  Kind kind = Kind::kUnknown;
-  // Null once the request has been handed over or answered.
-  std::unique_ptr<Http2Headers> headers = std::make_unique<Http2Headers>();
-  size_t header_bytes = 0;
-  std::string in;            // Of messages that have not come whole.
-  size_t counted_bytes = 0;  // Of those: see CountInput.
-  Upload upload = Upload::kNone;
-  size_t withheld = 0;  // Received bytes that have not reopened its window.
-  bool is_gzip = false;
-  Duration timeout = 0;  // Of a gRPC call. 0: it has none.
-  int ignored = 0;       // Messages since its client stopped reading.
-  ChunkQueue out;
-  size_t missing = 0;       // Of the message that `out` ends in.
-  size_t unsent_bytes = 0;  // Its share of Http2Server::unsent_bytes.
-  bool is_known = false;    // OnCall or OnPost was called.
-  bool is_long = false;     // See HttpPosts::IsLong.
-  bool is_half_closed = false;
-  bool has_begun = false;  // The headers of the answer have been handed over.
-  bool waits = false;      // The library asks for no more until it is told to.
-  bool is_finished = false;  // Nothing is added to `out` any more.
-  std::string code;          // Of gRPC's status.
-  std::string why;
-  bool has_request = false;  // A whole message or body was handed over.
-  // When it last received or sent bytes, or began to have some to send.
-  Time progress_at;
-};
 
 }  // namespace
 
@@ -679,7 +616,7 @@ void Http2Server::Connection::Finish(int32_t stream,
     return;
   MarkFinished(stream, *call);
   call->code = absl::StrCat(static_cast<int>(status.code()));
-  call->why = Escaped(status.message());
+  call->why = EscapeGrpcMessage(status.message());
   if (call->has_begun) return Resume(stream, *call);
   Respond(stream, *call,
           {{":status", "200"},

@@ -2,24 +2,20 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <openssl/ssl.h>
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <chrono>
-#include <fstream>
 #include <memory>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/types.h"
 #include "net/event_loop.h"
 #include "net/http/grpc_test_client.h"
 #include "net/http/http2_session.h"
+#include "net/http/http2_test_util.h"
 #include "net/http/http_server.h"
 #include "net/socket.h"
 #include "net/stream.h"
@@ -27,143 +23,11 @@
 #include "net/tls/keys.h"
 #include "net/unique_fd.h"
 
-namespace distdb {
+namespace distdb::http2_test {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-
-constexpr Duration kPatience = 60 * kSecond;
-constexpr size_t kMessageMax = 3'000'000;
-
-enum class Speech { kClear, kTls };
-
-// On the port of an HttpServer. It answers each message with the same one.
-class Http2ServerTest : public ::testing::TestWithParam<Speech>,
-                        public GrpcCalls,
-                        public HttpPosts {
- protected:
-  Http2ServerTest()
-      : loop_(EventLoop::Create().value()),
-        grpc_(std::make_unique<Http2Server>(loop_.get(), this, kMessageMax)) {
-    const PrivateKey key = PrivateKey::Generate().value();
-    const std::string trusted = testing::TempDir() + "/grpc_ca.pem";
-    std::ofstream(trusted) << CertificateOf(key, {"127.0.0.1"});
-    trusts_ = Trust(trusted).value();
-    const unsigned char offers[] = "\x08http/1.1\x02h2";
-    SSL_CTX_set_alpn_protos(trusts_.get(), offers, sizeof(offers) - 1);
-    grpc_->ServeHttp(
-        [this](const HttpRequest& request) {
-          ++pages_;
-          return HttpAnswer{
-              .code = request.path == "/readyz" ? 503 : 200,
-              .body = request.path == "/large"
-                          ? std::string(1'000'000, 'x')
-                          : absl::StrCat(
-                                request.path, request.verbose ? " verbose" : "",
-                                request.serializable ? " serializable" : "")};
-        },
-        this);
-    UniqueFd listener = Listen({"127.0.0.1", 0}).value();
-    port_ = LocalPort(listener).value();
-    http_ = HttpServer::Create(
-                std::move(listener), loop_.get(), &budget_,
-                [](const HttpRequest&) { return HttpAnswer{.body = "page"}; },
-                this, ServeWith(key, {"127.0.0.1"}).value(),
-                [this](Http2Connection connection) {
-                  grpc_->Take(std::move(connection));
-                })
-                .value();
-  }
-
-  void OnCall(GrpcId id, GrpcCall call) override {
-    calls_.push_back(absl::StrCat(call.path, " ", call.token));
-    EXPECT_EQ(call.is_encrypted, GetParam() == Speech::kTls);
-    EXPECT_EQ(call.address, "127.0.0.1");
-    if (call.path == "/refused") {
-      grpc_->Finish(id, absl::NotFoundError("no 100% \"café\"\n"));
-    }
-  }
-  void OnMessage(GrpcId id, std::string message) override {
-    last_ = id;
-    const bool is_last = message != "more";
-    std::this_thread::sleep_for(std::chrono::nanoseconds(message_cost_));
-    grpc_->Say(id, std::string(message));
-    if (is_last) grpc_->Finish(id, absl::OkStatus());
-  }
-  void OnHalfClose(GrpcId /*id*/) override {}
-  void OnGone(GrpcId id, absl::StatusCode /*code*/) override {
-    gone_.push_back(id);
-  }
-
-  bool Takes(absl::string_view path) const override { return path != "/get"; }
-  bool IsLong(absl::string_view path) const override {
-    return path == "/watch";
-  }
-  size_t BodyBytesMax() const override { return kMessageMax; }
-  HttpAnswer Refusal(int code, std::string why) const override {
-    return {.code = code, .body = std::move(why)};
-  }
-  void OnPost(HttpId id, HttpPost post) override {
-    last_ = id;
-    if (post.path == "/echo")
-      grpc_->Answer(id, {.code = 201, .body = post.body});
-    posts_.push_back(std::move(post));
-  }
-  void OnEnd(HttpId id) override { ended_.push_back(id); }
-
-  template <typename Holds>
-  bool Turn(Holds holds) {
-    const Time end = EventLoop::ReadClock() + kPatience;
-    while (!holds()) {
-      if (EventLoop::ReadClock() > end) return false;
-      loop_->RunOnce(kMillisecond);
-      http_->Flush();
-    }
-    return true;
-  }
-
-  std::unique_ptr<GrpcTestClient> Connect() {
-    UniqueFd socket = StartConnect({"127.0.0.1", port_}).value();
-    if (GetParam() == Speech::kClear) {
-      return std::make_unique<GrpcTestClient>(
-          std::make_unique<PlainStream>(std::move(socket)));
-    }
-    auto stream =
-        NewClientStream(std::move(socket), trusts_, "127.0.0.1").value();
-    EXPECT_TRUE(Turn([&] { return stream->Establish().value_or(false); }));
-    return std::make_unique<GrpcTestClient>(std::move(stream));
-  }
-  bool Ends(GrpcTestClient& client, int32_t call) {
-    return Turn([&] { return !client.Go() || client.At(call).is_over; });
-  }
-  // The HTTP status of the answer, once all of it has come.
-  std::string StatusOf(GrpcTestClient& client, int32_t request) {
-    GrpcTestClient::Answer& answer = client.At(request);
-    EXPECT_TRUE(Ends(client, request));
-    return answer.headers[":status"];
-  }
-  int CodeOfACall(GrpcTestClient& client) {
-    const int32_t call = client.Call("/a");
-    client.Say(call, "x", /*is_last=*/true);
-    EXPECT_TRUE(Ends(client, call));
-    return client.At(call).code.value_or(-1);
-  }
-
-  DescriptorBudget budget_{256};
-  Duration message_cost_ = 0;
-  int pages_ = 0;
-  std::vector<HttpPost> posts_;
-  std::vector<HttpId> ended_;
-  std::vector<std::string> calls_;
-  std::vector<GrpcId> gone_;
-  GrpcId last_ = 0;
-  std::unique_ptr<EventLoop> loop_;
-  std::unique_ptr<Http2Server> grpc_;
-  std::unique_ptr<HttpServer> http_;
-  uint16_t port_ = 0;
-  ClientTls trusts_;
-};
 
 TEST_P(Http2ServerTest, RefusesOnlyCallsWhoseDeadlinePassesInTheSocket) {
   const auto client = Connect();
@@ -676,105 +540,6 @@ TEST_P(Http2ServerTest, StalledSmallUploadsYieldTheirMemoryToOthers) {
   }));
 }
 
-TEST_P(Http2ServerTest, MultiplexedPostsOfAnySizeWaitAndAreNeverRefused) {
-  grpc_->SetPartialBytesMax(0);
-  for (const auto& [bytes, has_length] :
-       {std::pair(140'000u, true), std::pair(140'000u, false),
-        std::pair(60'000u, true), std::pair(60'000u, false)}) {
-    const auto client = Connect();
-    const std::string body(bytes, 'x');
-    int32_t last = 0;
-    for (int i = 0; i < 600; ++i) {
-      last = client->Request(
-          "POST", "/echo", body,
-          {{"content-length", has_length ? absl::StrCat(bytes) : ""}});
-    }
-    for (int32_t post = 1; post <= last; post += 2) {
-      ASSERT_EQ(StatusOf(*client, post), "201") << bytes << " " << has_length;
-      ASSERT_TRUE(std::exchange(client->At(post).body, {}) == body);
-      posts_.clear();
-    }
-    EXPECT_EQ(client->InitialWindow(), Http2Session::kNarrowWindowBytes);
-  }
-}
-
-// Its bodies never end, and together they exceed all limits.
-class FullHttp2ServerTest : public Http2ServerTest {
- protected:
-  static constexpr size_t kBodyBytes = 140'000;
-
-  FullHttp2ServerTest() { grpc_->SetPartialBytesMax(0); }
-
-  std::vector<int32_t> Flood(GrpcTestClient& client) {
-    std::vector<int32_t> posts(1'000);
-    for (int32_t& post : posts) {
-      post = client.Request("POST", "/echo", std::string(kBodyBytes, 'x'),
-                            {{"content-length", absl::StrCat(kMessageMax)}});
-      client.KeepBack(post, kBodyBytes / 2);
-    }
-    return posts;
-  }
-  bool IsNarrowed(GrpcTestClient& client) {
-    return Turn([&] {
-      return client.Go() &&
-             client.InitialWindow() == Http2Session::kNarrowWindowBytes;
-    });
-  }
-};
-
-INSTANTIATE_TEST_SUITE_P(Speeches, FullHttp2ServerTest,
-                         ::testing::Values(Speech::kClear, Speech::kTls));
-
-TEST_P(FullHttp2ServerTest, FurtherBodiesStayAtTheClientAndHoldUpNoSmallOne) {
-  const auto greedy = Connect();
-  Flood(*greedy);
-  ASSERT_TRUE(IsNarrowed(*greedy));
-  const std::vector<int32_t> later = Flood(*greedy);
-  EXPECT_EQ(StatusOf(*greedy, greedy->Request("POST", "/echo", "{}")), "201");
-  for (const int32_t post : later) {
-    ASSERT_GE(greedy->UnsentBytes(post),
-              kBodyBytes - Http2Session::kNarrowWindowBytes);
-  }
-  const auto modest = Connect();
-  EXPECT_EQ(StatusOf(*modest, modest->Request("POST", "/echo",
-                                              std::string(60'000, 'x'))),
-            "201");
-  EXPECT_GT(modest->InitialWindow(), Http2Session::kNarrowWindowBytes);
-}
-
-TEST_P(FullHttp2ServerTest, OtherStreamsOfANarrowedConnectionGoOn) {
-  const auto client = Connect();
-  const std::string message(60'000, 'x');
-  const int32_t begun = client->Call("/a");
-  client->Say(begun, message, /*is_last=*/true);
-  client->KeepBack(begun, 40'000);
-  Flood(*client);
-  ASSERT_TRUE(IsNarrowed(*client));
-  client->KeepBack(begun, 0);
-  const int32_t later = client->Call("/a");
-  for (int i = 0; i < 20'000; ++i) client->Say(later, "more", false);
-  client->Say(later, message, /*is_last=*/true);
-  for (const int32_t call : {begun, later}) {
-    ASSERT_TRUE(Ends(*client, call));
-    EXPECT_EQ(client->At(call).code, 0);
-  }
-  // Some clients read the refusal only after they have sent the whole body.
-  EXPECT_EQ(StatusOf(*client, client->Request("POST", "/get",
-                                              std::string(300'000, 'x'))),
-            "405");
-}
-
-TEST_P(FullHttp2ServerTest, AClientThatIgnoresItsNarrowWindowsIsRefused) {
-  const auto client = Connect();
-  client->IgnoreInitialWindow();
-  const std::vector<int32_t> posts = Flood(*client);
-  EXPECT_TRUE(Turn([&] {
-    return client->Go() && std::ranges::any_of(posts, [&](int32_t post) {
-             return absl::StrContains(client->At(post).body, "flow control");
-           });
-  }));
-}
-
 TEST_P(Http2ServerTest,
        AnUploadThatWaitsForItsTurnOnABusyConnectionHasNotStalled) {
   const auto busy = Connect();
@@ -822,4 +587,4 @@ TEST(GrpcTimeoutTest, ReadsEachUnitAndNeverOverflows) {
 }
 
 }  // namespace
-}  // namespace distdb
+}  // namespace distdb::http2_test
