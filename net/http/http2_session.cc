@@ -295,6 +295,10 @@ void Http2Session::NarrowWindows() {
   const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
                                       NGHTTP2_INITIAL_WINDOW_SIZE};
   nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, &window, 1);
+  // This leaves after the settings. Go's client would share a scarce window so unfairly that some
+  // uploads seemed to have stalled.
+  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0,
+                                        NGHTTP2_MAX_WINDOW_SIZE / 2);
   WriteSoon();
 }
 
