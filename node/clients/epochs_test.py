@@ -6,9 +6,12 @@ import random
 import re
 import shutil
 import signal
+import socket
 import time
 import unittest
 import urllib.error
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 from endpoint_cluster import RedisError, wait_for
 from epoch_cluster import COMMAND, EpochCluster, Load
@@ -31,6 +34,19 @@ class EpochsTest(unittest.TestCase):
     def pauses(self):
         return sum(log.read_text().count('writes are paused')
                    for log in self.cluster.folder.glob('node-?.log'))
+
+    def kill_a_removal_that_has_paused_node_1(self, timeout_ms):
+        """Nodes 2 and 3 cannot save a directive until the returned paths are removed."""
+        cluster = self.cluster
+        cluster.found(3)
+        for node in 1, 2, 3:
+            cluster.configure(node, f'request_timeout_ms: {timeout_ms}\n')
+        cluster.start_all(1, 2, 3)
+        blocked = [cluster.data / f'node-{node}/epoch.new' for node in (2, 3)]
+        for path in blocked:
+            (path / 'file').mkdir(parents=True)
+        self.assertFalse(cluster.change('remove', 3, kill_when=self.pauses))
+        return blocked
 
     def test_grows_from_one_to_seven_and_shrinks_to_four_while_commands_are_killed(self):
         cluster = self.cluster
@@ -60,15 +76,7 @@ class EpochsTest(unittest.TestCase):
 
     def test_a_killed_command_is_named_everywhere_and_can_be_cancelled(self):
         cluster = self.cluster
-        cluster.found(3)
-        for node in 1, 2, 3:
-            cluster.configure(node, 'request_timeout_ms: 1000\n')
-        cluster.start_all(1, 2, 3)
-        # Nodes 2 and 3 cannot save a directive, so the command gets no further than DRAIN.
-        blocked = [cluster.data / f'node-{node}/epoch.new' for node in (2, 3)]
-        for path in blocked:
-            (path / 'file').mkdir(parents=True)
-        self.assertFalse(cluster.change('remove', 3, kill_when=self.pauses))
+        blocked = self.kill_a_removal_that_has_paused_node_1(timeout_ms=1000)
         cluster.kill(1)
         cluster.start(1)
         wait_for('its peers', lambda: cluster.status(1)['nodes_up'] == 3)
@@ -86,6 +94,52 @@ class EpochsTest(unittest.TestCase):
         shutil.rmtree(last)
         cluster.wait_for(1)
         self.assertIsNone(cluster.redis(1)('GET', 'refused'))
+
+    def test_a_waiting_write_gets_no_error_but_one_closed_connection(self):
+        cluster = self.cluster
+        blocked = self.kill_a_removal_that_has_paused_node_1(timeout_ms=60_000)
+
+        def write():
+            try:
+                return cluster.redis(1)('SET', 'waited', 1)
+            except OSError as error:
+                self.assertNotIn('TRYAGAIN', str(error))
+            socket.create_connection((cluster.host(1), cluster.port + 200)).close()
+            return cluster.redis(1)('SET', 'waited', 1)
+
+        with ThreadPoolExecutor() as threads:
+            reply = threads.submit(write)
+            wait_for('the write to wait', lambda: cluster.status(1)['writes_queued'] == 1)
+            for path in blocked:
+                shutil.rmtree(path)
+            cluster.change('remove', 3)
+            self.assertEqual(reply.result(), 'OK')
+
+    def test_a_keeper_extends_its_watchdog_and_keeps_its_uptime(self):
+        cluster = self.cluster
+        cluster.found(1)
+        systemd = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
+        systemd.bind(f'\0distdb-systemd-{cluster.network}')
+        systemd.setblocking(False)
+        with mock.patch.dict(os.environ, NOTIFY_SOCKET=f'@distdb-systemd-{cluster.network}'):
+            cluster.start_all(1)
+        wait_for('some uptime', lambda: cluster.status(1)['uptime_in_seconds'] >= 3)
+        cluster.change('add', 2)
+        self.assertGreaterEqual(cluster.status(1)['uptime_in_seconds'], 3)
+        wait_for('an extension', lambda: b'epoch\nEXTEND_TIMEOUT_USEC=' in systemd.recv(4096))
+
+    def test_a_member_added_to_the_files_of_an_earlier_release_is_refused(self):
+        cluster = self.cluster
+        cluster.found(2)
+        cluster.start_all(1, 2)
+        wait_for('the address file', (cluster.data / 'node-1/addresses').exists)
+        cluster.kill(1)
+        (cluster.data / 'node-1/member_count').unlink()
+        cluster.output('check', str(cluster.config(1)))
+        key = cluster.output('key', str(cluster.folder / 'third.pem')).strip()
+        cluster.configure(1, f'members {{ id: 3 public_key: "{key}" }}\n')
+        for words in ('check', str(cluster.config(1))), ('serve', f'--config={cluster.config(1)}'):
+            self.assertIn('`distdb members add`', cluster.run(*words).stderr)
 
     def test_an_absent_node_and_a_stale_directory_catch_up_on_two_changes(self):
         cluster = self.cluster

@@ -214,8 +214,11 @@ int Serve(std::function<Message(NodeId to, const Message&)> lie,
   absl::Status ended;
   for (std::optional next = std::move(options); next.has_value();
        next = node->OptionsForNextEpoch()) {
-    node.reset();  // It holds the ports and the lock.
-    absl::StatusOr<std::unique_ptr<Node>> created = Node::Create(*next);
+    ClientListeners listeners =
+        node == nullptr ? ClientListeners() : node->ListenersForNextEpoch();
+    node.reset();  // It holds the peer port and the lock.
+    absl::StatusOr<std::unique_ptr<Node>> created =
+        Node::Create(*next, std::move(listeners));
     if (!created.ok()) return FailToBegin(created.status());
     node = *std::move(created);
     ended = node->Run();

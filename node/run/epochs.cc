@@ -85,7 +85,7 @@ absl::Status Epochs::Open(const PrivateKey& key, const std::string& confirmed) {
   }
   // Only a keeper needs to read its old log.
   if (!participant_->MustSwitch() || participant_->MayBeKeeper()) return status;
-  status = WriteNextLog(/*is_keeper=*/false);
+  status = WriteNextLog(/*is_keeper=*/false, [] {});
   if (status.ok()) status = participant_->Enter();
   return status.ok() ? SwapLogs(dir, participant_->configuration()) : status;
 }
@@ -185,7 +185,8 @@ bool Epochs::HandleRecords(const std::vector<std::string>& records) {
   return true;
 }
 
-absl::Status Epochs::WriteNextLog(bool is_keeper) {
+absl::Status Epochs::WriteNextLog(bool is_keeper,
+                                  absl::FunctionRef<void()> before_segment) {
   const epoch::Transition& transition = *participant_->state().next->transition;
   const absl::StatusOr<std::string> path =
       BeginNextLog(config_.data_dir(), transition.next.number);
@@ -201,6 +202,7 @@ absl::Status Epochs::WriteNextLog(bool is_keeper) {
   if (!opened.ok()) return opened.status();
   SegmentedLog& log = *opened->log;
   uint64_t synced = 0;
+  before_segment();
   const absl::Status written = epoch::WriteFirstSnapshot(
       replica().store(), participant_->state().batch, next,
       [&](const Record& record) {
@@ -210,12 +212,13 @@ absl::Status Epochs::WriteNextLog(bool is_keeper) {
           return status;
         // Only after a sync can the next segment begin.
         synced = log.position();
+        before_segment();
         return log.Close();
       });
   return written.ok() ? log.Close() : written;
 }
 
-void Epochs::Turn(Time now) {
+void Epochs::Turn(Time now, ServiceManager& manager) {
   // A peer's disk may have refused it, or its queue may have been full.
   if (now >= repeat_at_) {
     repeat_at_ = now + 2 * kSecond;
@@ -229,8 +232,11 @@ void Epochs::Turn(Time now) {
   if (now < switch_at_) return;
   absl::Status status;
   // An Enter that has failed may still have reached the disk, so that log must stay.
-  if (log_written_for_ != participant_->state().next)
-    status = WriteNextLog(participant_->IsKeeper());
+  if (log_written_for_ != participant_->state().next) {
+    // Otherwise the watchdog would kill every keeper of a large store, and again after each start.
+    status = WriteNextLog(participant_->IsKeeper(),
+                          [&] { manager.Starting(DescribeChange()); });
+  }
   if (status.ok()) {
     log_written_for_ = participant_->state().next;
     status = participant_->Enter();

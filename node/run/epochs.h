@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/config.h"
@@ -22,6 +23,7 @@
 #include "node/run/local_replica.h"
 #include "node/run/peers.h"
 #include "node/tell/narrator.h"
+#include "node/tell/service_manager.h"
 
 namespace distdb {
 
@@ -59,8 +61,9 @@ class Epochs final : private epoch::Participant::Host {
     return participant_->HandleQuery(query);
   }
 
-  // At the end of each event-loop iteration, when all output has been flushed.
-  void Turn(Time now);
+  // At the end of each event-loop iteration, when all output has been flushed. It may write a
+  // snapshot of the whole store, and asks `manager` for the time that this takes.
+  void Turn(Time now, ServiceManager& manager);
   Time NextDeadline() const {
     return participant_->MustSwitch() ? switch_at_ : kNever;
   }
@@ -76,7 +79,8 @@ class Epochs final : private epoch::Participant::Host {
   void Identify(const PrivateKey& key, epoch::DurableState state);
   absl::Status ObeyMembersFile(const std::string& path);
   void PassOn(NodeSet to);
-  absl::Status WriteNextLog(bool is_keeper);
+  absl::Status WriteNextLog(bool is_keeper,
+                            absl::FunctionRef<void()> before_segment);
 
   const NodeConfig& config_;
   LocalReplica& local_;

@@ -66,15 +66,17 @@ bool IsReachable(const NodeConfig& config, NodeId node, absl::string_view url) {
 
 }  // namespace
 
-absl::Status HttpPort::Open(const ClientTls& tls) {
+absl::Status HttpPort::Open(const ClientTls& tls, UniqueFd inherited) {
   // It was looked at with the configuration.
   Endpoint address = *ParseEndpoint(config_.http_address());
-  absl::StatusOr<UniqueFd> listener = Listen(address);
+  absl::StatusOr<UniqueFd> listener =
+      inherited.is_open() ? std::move(inherited) : Listen(address);
   if (!listener.ok()) {
     return absl::Status(
         listener.status().code(),
         absl::StrCat("http_address: ", listener.status().message()));
   }
+  listener_ = listener->get();
   address.port = LocalPort(*listener).value_or(address.port);
   // Where it listens at all addresses, others come by that of its peers.
   const std::string peers =

@@ -15,6 +15,7 @@
 #include "net/event_loop.h"
 #include "net/http/http_server.h"
 #include "net/tls/client_port.h"
+#include "net/unique_fd.h"
 #include "node/config/config.h"
 #include "node/etcd/admin.h"
 #include "node/etcd/api.h"
@@ -64,8 +65,10 @@ class HttpPort {
   HttpPort(const HttpPort&) = delete;
   HttpPort& operator=(const HttpPort&) = delete;
 
-  // Must succeed before anything else is called.
-  absl::Status Open(const ClientTls& tls);
+  // Must succeed before anything else is called. It listens at `inherited`, if that is open.
+  absl::Status Open(const ClientTls& tls, UniqueFd inherited);
+  // The descriptor at which it listens.
+  int listener() const { return listener_; }
 
   EtcdApi& etcd() { return *etcd_; }
   // Where other machines reach this port.
@@ -124,6 +127,7 @@ class HttpPort {
   const Reporter& reporter_;
   const RespServer& redis_;
   DescriptorBudget& descriptors_;
+  int listener_ = -1;  // Owned by http_.
   TimerId reclaim_timer_;
   std::unique_ptr<EtcdApi> etcd_;
   std::unique_ptr<EtcdGateway> etcd_json_;

@@ -19,10 +19,10 @@ TEST_F(HttpPortTest, NamesTheSettingOfATakenPortAndOpensAFreeOne) {
   config_.set_http_address(address);
   HttpPort port({config_, *loop_, narrator_, local_, members_, users_, backend_,
                  reporter_, *redis_, descriptors_});
-  EXPECT_THAT(port.Open(nullptr).ToString(),
+  EXPECT_THAT(port.Open(nullptr, UniqueFd()).ToString(),
               ::testing::HasSubstr("http_address: "));
   taken = UniqueFd();
-  ASSERT_TRUE(port.Open(nullptr).ok());
+  ASSERT_TRUE(port.Open(nullptr, UniqueFd()).ok());
   EXPECT_EQ(port.url(), "http://" + address);
   EXPECT_TRUE(port.IsIdle());
 }

@@ -76,7 +76,7 @@ absl::Status LocalReplica::Load(const Start& start) {
     core.signer = noting_signer_.get();
   }
   std::optional<LongStart> meanwhile;
-  meanwhile.emplace(&loop_, start.meanwhile);
+  meanwhile.emplace(&loop_, start.silence, start.meanwhile);
   absl::StatusOr<SegmentedLog::Opened> opened = SegmentedLog::Open(
       std::move(directory_),
       LogIdentity{LogClusterId(config_), core.self, core.epoch},

@@ -52,6 +52,7 @@ class LocalReplica {
     DriverHost* host = nullptr;
     // An iteration of the event loop. Another thread repeats it while the log is read.
     std::function<void()> meanwhile;
+    Duration silence = LongStart::kSilence;  // Before the first such iteration.
     // Moves the configuration into a later epoch, unless it is null.
     std::function<Config(Config)> in_epoch;
   };

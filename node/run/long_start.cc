@@ -8,8 +8,11 @@
 
 namespace distdb {
 
-LongStart::LongStart(EventLoop* loop, std::function<void()> turn)
-    : loop_(loop), turn_(std::move(turn)), thread_([this] { Run(); }) {}
+LongStart::LongStart(EventLoop* loop, Duration silence,
+                     std::function<void()> turn)
+    : loop_(loop),
+      turn_(std::move(turn)),
+      thread_([this, silence] { Run(silence); }) {}
 
 LongStart::~LongStart() {
   {
@@ -21,9 +24,9 @@ LongStart::~LongStart() {
   thread_.join();
 }
 
-void LongStart::Run() {
+void LongStart::Run(Duration silence) {
   std::unique_lock<std::mutex> lock(mutex_);
-  changed_.wait_for(lock, std::chrono::nanoseconds(kSilence),
+  changed_.wait_for(lock, std::chrono::nanoseconds(silence),
                     [this] { return is_over_; });
   while (!is_over_) {
     lock.unlock();

@@ -2,11 +2,11 @@
 // large, or its disk slow.
 //
 //   {
-//     const LongStart start(loop, [&] { … one turn of the node's loop … });
+//     const LongStart start(loop, silence, [&] { … one turn of the node's loop … });
 //     … read the log …
 //   }
 //
-// From kSilence on it calls `turn` on a thread of its own, again and again, until it goes
+// After `silence` it calls `turn` on a thread of its own, again and again, until it goes
 // out of scope. So whoever reads the log leaves alone meanwhile what `turn` uses. A start
 // that takes less is not noticed: who has come is answered when it is over.
 
@@ -46,7 +46,7 @@ class LongStart {
   static constexpr Duration kSilence = kSecond;
 
   // `loop` outlives it.
-  LongStart(EventLoop* loop, std::function<void()> turn);
+  LongStart(EventLoop* loop, Duration silence, std::function<void()> turn);
   // Waits for the turn under way.
   ~LongStart();
 
@@ -54,7 +54,7 @@ class LongStart {
   LongStart& operator=(const LongStart&) = delete;
 
  private:
-  void Run();
+  void Run(Duration silence);
 
   EventLoop* loop_;
   std::function<void()> turn_;

@@ -1,5 +1,8 @@
 #include "node/run/node.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <csignal>
 #include <cstdint>
@@ -16,7 +19,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "core/apply/permits.h"
 #include "core/config.h"
@@ -63,15 +65,23 @@ constexpr Duration kDrainMax = 5 * kSecond;
 constexpr Duration kNextWord = 10 * kSecond;
 constexpr Duration kDay = 24 * 3600 * kSecond;
 
+// It is not open if the process has no descriptor left.
+UniqueFd Duplicate(int fd) {
+  UniqueFd copy(dup(fd));
+  if (copy.is_open()) fcntl(copy.get(), F_SETFD, FD_CLOEXEC);
+  return copy;
+}
+
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Node>> Node::Create(NodeOptions options) {
+absl::StatusOr<std::unique_ptr<Node>> Node::Create(NodeOptions options,
+                                                   ClientListeners inherited) {
   signal(SIGPIPE, SIG_IGN);
   signal(SIGXFSZ, SIG_IGN);  // A limit on files is a full disk.
   absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
   std::unique_ptr<Node> node(new Node(std::move(options), *std::move(loop)));
-  const absl::Status started = node->Start();
+  const absl::Status started = node->Start(std::move(inherited));
   if (!started.ok()) return started;
   return node;
 }
@@ -79,18 +89,20 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Create(NodeOptions options) {
 Node::Node(NodeOptions options, std::unique_ptr<EventLoop> loop)
     : options_(std::move(options)), loop_(std::move(loop)) {}
 
-absl::Status Node::Start() {
+absl::Status Node::Start(ClientListeners inherited) {
   absl::StatusOr<std::unique_ptr<SignalWatch>> signals =
       SignalWatch::Create(loop_.get());
   if (!signals.ok()) return signals.status();
   signals_ = *std::move(signals);
   if (options_.debug.has_value()) narrator_.SetDebug(*options_.debug);
+  if (options_.first_start.has_value())
+    reporter_.set_first_start(*options_.first_start);
   manager_ = std::make_unique<ServiceManager>(loop_.get());
   absl::Status status = local_.Lock();
   if (status.ok())
     status = members_.ReadFiles(options_.confirmed_members, local_.has_log());
-  if (status.ok()) status = OpenServer();
-  if (status.ok()) status = OpenHttp();
+  if (status.ok()) status = OpenServer(std::move(inherited.redis));
+  if (status.ok()) status = OpenHttp(std::move(inherited.http));
   if (!status.ok()) return status;
   Time tell_at;
   LocalReplica::Start start{.keys = members_.keys().get(),
@@ -101,6 +113,10 @@ absl::Status Node::Start() {
   Epochs* const epochs = members_.epochs();
   if (epochs != nullptr)
     start.in_epoch = std::bind_front(&Epochs::ConfigOfEpoch, epochs);
+  // After a switch, a write waits until its deadline before it learns that the node is loading.
+  if (options_.first_start.has_value())
+    start.silence = std::min<Duration>(
+        config_.request_timeout_ms() * kMillisecond, kNextWord);
   status = local_.Load(start);
   if (!status.ok()) return status;
   tail_.NoteLogRead();
@@ -115,6 +131,10 @@ absl::Status Node::Start() {
                                            : epochs->SwitchRecords());
   if (!status.ok()) return status;
   if (epochs != nullptr) epochs->Start();
+  // The peers may take longer to enter the epoch.
+  if (options_.first_start.has_value())
+    peers_.quorum().RefuseNothingBefore(
+        EventLoop::ReadClock() + local_.replica().config().request_timeout);
   if (http_ != nullptr) http_->LogAddress();
   if (backend_.MayTransact()) {
     probe_ = std::make_unique<ReadProbe>(loop_.get(), &users_);
@@ -173,9 +193,11 @@ UserDirectory::Options Node::UserOptions() {
 
 void Node::RefreshUsers() { users_.Refresh(/*is_other_table=*/tail_.Update()); }
 
-absl::Status Node::OpenServer() {
-  absl::StatusOr<UniqueFd> listener = OpenClientPort(config_, own_);
+absl::Status Node::OpenServer(UniqueFd inherited) {
+  absl::StatusOr<UniqueFd> listener =
+      OpenClientPort(config_, own_, std::move(inherited));
   if (!listener.ok()) return listener.status();
+  redis_listener_ = listener->get();
   RespServerOptions server = RedisPortOptions(config_, &descriptors_);
   server.user_source = &users_;
   server.users = users_.users();
@@ -245,12 +267,12 @@ void Node::TellWhoMayEnter(bool has_users) {
   if (!open.empty()) narrator_.Info("clients", open);
 }
 
-absl::Status Node::OpenHttp() {
+absl::Status Node::OpenHttp(UniqueFd inherited) {
   if (config_.http_address().empty()) return absl::OkStatus();
   http_ = std::make_unique<HttpPort>(
       HttpPort::Uses{config_, *loop_, narrator_, local_, members_, users_,
                      backend_, reporter_, *clients_, descriptors_});
-  absl::Status status = http_->Open(options_.client_tls);
+  absl::Status status = http_->Open(options_.client_tls, std::move(inherited));
   if (!status.ok()) return status;
   etcd_ = &http_->etcd();
   reporter_.SetEtcd(etcd_);
@@ -312,11 +334,10 @@ absl::Status Node::Run() {
     }
     if (epochs != nullptr && status.ok() &&
         !request_gate_.drains_since().has_value())
-      epochs->Turn(loop_->now());
+      epochs->Turn(loop_->now(), *manager_);
     if (epochs != nullptr && epochs->HasEnded()) {
-      Abandon(absl::ResourceExhaustedError(
-          "the membership has changed, so the write was "
-          "not applied; reconnect and retry"));
+      // Writes that wait get no error. Their connections close, and clients send them again.
+      local_.StopSyncing();
       return status;
     }
   }
@@ -349,16 +370,17 @@ std::optional<NodeOptions> Node::OptionsForNextEpoch() const {
   NodeOptions next = options_;
   next.keys = members_.keys();
   next.config = initial_config_;
-  // If the system has chosen the port, its clients keep it.
-  if (absl::string_view address = config_.http_address();
-      absl::ConsumeSuffix(&address, ":0"))
-    next.config.set_http_address(
-        absl::StrCat(address, http_->url().substr(http_->url().rfind(':'))));
+  next.first_start = reporter_.first_start();
   for (Member& member : *next.config.mutable_members()) {
     if (member.id() == config_.node_id())
       member.set_public_key(ToString(next.keys->key().public_key()));
   }
   return next;
+}
+
+ClientListeners Node::ListenersForNextEpoch() const {
+  return {Duplicate(redis_listener_),
+          http_ == nullptr ? UniqueFd() : Duplicate(http_->listener())};
 }
 
 void Node::Abandon(const absl::Status& why) {

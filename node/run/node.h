@@ -42,6 +42,7 @@
 #include "net/event_loop.h"
 #include "net/peer/peer_links.h"
 #include "net/peer/peer_stats.h"
+#include "net/unique_fd.h"
 #include "node/etcd/api.h"
 #include "node/log/open_files.h"
 #include "node/members/own_addresses.h"
@@ -56,6 +57,7 @@
 #include "node/run/member_links.h"
 #include "node/run/node_options.h"
 #include "node/run/peers.h"
+#include "node/run/ports.h"
 #include "node/run/read_probe.h"
 #include "node/run/reporter.h"
 #include "node/run/request_gate.h"
@@ -74,7 +76,8 @@ class Node : private PeerObserver, private DriverHost {
   // Opens ports and log. Errors are one line that says what is in the way and
   // the mend: AlreadyExists for a port in use, and those of LockDirectory and
   // SegmentedLog::Open.
-  static absl::StatusOr<std::unique_ptr<Node>> Create(NodeOptions options);
+  static absl::StatusOr<std::unique_ptr<Node>> Create(
+      NodeOptions options, ClientListeners inherited = {});
 
   // Serves until SIGTERM or SIGINT, drains, and returns OK. An error when the
   // log can no longer be written: the process must end. Aborted: it holds something else than
@@ -83,17 +86,19 @@ class Node : private PeerObserver, private DriverHost {
   // Set if Run has returned because the epoch has ended. Another Node must then take over. These
   // include what was reloaded, and nothing else that has changed in the files.
   std::optional<NodeOptions> OptionsForNextEpoch() const;
+  // Requires those options. Copies of its sockets, for that Node.
+  ClientListeners ListenersForNextEpoch() const;
 
  private:
   Node(NodeOptions options, std::unique_ptr<EventLoop> loop);
 
-  absl::Status Start();
+  absl::Status Start(ClientListeners inherited);
   // A turn of the loop until it is done, on another thread.
   void TurnWhileLoading(Time& tell_at);
   UserDirectory::Options UserOptions();
   void RefreshUsers();
-  absl::Status OpenServer();
-  absl::Status OpenHttp();
+  absl::Status OpenServer(UniqueFd inherited);
+  absl::Status OpenHttp(UniqueFd inherited);
   std::string Greeting() const;
   // Says in the log, and to the process that has asked for it, what it has refused.
   void Reload();
@@ -180,6 +185,7 @@ class Node : private PeerObserver, private DriverHost {
   std::unique_ptr<SignalWatch> signals_;
   DescriptorBudget descriptors_{ClientDescriptorsMax(RaiseOpenFilesLimit())};
   std::unique_ptr<RespServer> clients_;
+  int redis_listener_ = -1;         // Owned by clients_, until the drain.
   std::unique_ptr<HttpPort> http_;  // Null without an http_address.
   EtcdApi* etcd_ = nullptr;         // Owned by http_.
   KeyEvents key_events_;            // For who subscribes to keys.

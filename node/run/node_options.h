@@ -50,6 +50,8 @@ struct NodeOptions {
   // If signals have changed them: the users in place of those of `config`, and the debug log.
   std::optional<Users> users;
   std::optional<bool> debug;
+  // When the process's first Node started, if this one continues it in a later epoch.
+  std::optional<Time> first_start;
 };
 
 }  // namespace distdb

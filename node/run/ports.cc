@@ -88,12 +88,14 @@ std::vector<Endpoint> Reachable(const std::string& configured,
 }  // namespace
 
 absl::StatusOr<UniqueFd> OpenClientPort(const NodeConfig& config,
-                                        OwnAddresses& own) {
+                                        OwnAddresses& own, UniqueFd inherited) {
   const std::string& address =
       FindMember(config, config.node_id()).client_address();
   absl::StatusOr<UniqueFd> listener =
-      ListenAt(config.listen_host(), address, RememberPorts(config).client,
-               "client_address");
+      inherited.is_open()
+          ? std::move(inherited)
+          : ListenAt(config.listen_host(), address,
+                     RememberPorts(config).client, "client_address");
   if (!listener.ok()) return listener;
   const absl::StatusOr<uint16_t> port = LocalPort(*listener);
   if (!port.ok()) return port.status();

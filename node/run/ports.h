@@ -13,13 +13,21 @@
 
 namespace distdb {
 
+// The clients' listening sockets, which one epoch leaves to the next. Meanwhile new connections
+// wait in their backlogs. A port whose socket is not open here is opened anew.
+struct ClientListeners {
+  UniqueFd redis;
+  UniqueFd http;
+};
+
 // Each listens at the port that the configuration gives; where it gives none, at
 // that of the node's last life (address_file.h), if it is free, or at one that
 // the system chooses. AlreadyExists when a configured one is in use; names the
 // field at fault. Notes in `own` where others reach it: as the node's member
 // entry says, and without that, at the addresses of the machine.
 absl::StatusOr<UniqueFd> OpenClientPort(const NodeConfig& config,
-                                        OwnAddresses& own);
+                                        OwnAddresses& own,
+                                        UniqueFd inherited = {});
 absl::StatusOr<UniqueFd> OpenPeerPort(const NodeConfig& config,
                                       OwnAddresses& own);
 

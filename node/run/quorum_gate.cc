@@ -65,7 +65,8 @@ absl::Status QuorumGate::Refusal(const Command& command) const {
 Time QuorumGate::RefusesAt() const {
   if (waiting_.empty()) return kNever;
   const Time since = waiting_.front().since;
-  return std::max(since, std::min(since, changed_) + kPatience);
+  return std::max(
+      {since, std::min(since, changed_) + kPatience, patient_until_});
 }
 
 }  // namespace distdb

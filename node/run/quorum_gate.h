@@ -10,11 +10,13 @@
 // After a start, and after any link has come up or broken, others may be about
 // to come up: a write waits for them until for kPatience none has, and itself
 // no longer than that. When nothing has changed for longer, it is refused at
-// once. The oldest are refused early where more than kBytesMax wait.
+// once. RefuseNothingBefore extends both. The oldest are refused early where
+// more than kBytesMax wait.
 
 #ifndef DISTDB_NODE_RUN_QUORUM_GATE_H_
 #define DISTDB_NODE_RUN_QUORUM_GATE_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <deque>
 #include <vector>
@@ -52,6 +54,9 @@ class QuorumGate {
     nodes_ = nodes;
   }
 
+  // Until then, missing nodes are expected back, and requests wait for them.
+  void RefuseNothingBefore(Time time) { patient_until_ = time; }
+
   // See AwaitedForVoteRecovery.
   void set_awaited(NodeSet awaited) { awaited_ = awaited; }
   NodeSet awaited() const { return awaited_; }
@@ -72,7 +77,8 @@ class QuorumGate {
   // From when on nothing that needs the others is to be expected any more;
   // kNever: enough nodes are up.
   Time HopelessAt() const {
-    return up_ >= needed_ ? kNever : changed_ + kPatience;
+    return up_ >= needed_ ? kNever
+                          : std::max(changed_ + kPatience, patient_until_);
   }
 
  private:
@@ -89,6 +95,7 @@ class QuorumGate {
   NodeSet awaited_;
   int up_ = 1;
   Time changed_;
+  Time patient_until_;
   std::deque<Waiting> waiting_;
   size_t bytes_ = 0;
 };

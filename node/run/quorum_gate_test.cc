@@ -64,6 +64,17 @@ TEST(QuorumGateTest, AWriteRightAfterTheStartWaitsForTheLinks) {
   EXPECT_EQ(Ids(gate.TakePassing()), std::vector<uint64_t>{1});
 }
 
+TEST(QuorumGateTest, AWriteWaitsForPeersThatAreEnteringTheEpoch) {
+  QuorumGate gate(Four(), kStart);
+  const Time deadline = kStart + 3 * kPatience;
+  gate.RefuseNothingBefore(deadline);
+  gate.SetUp(2, kStart + 1);
+  gate.Add(WriteOf(1), kStart + 2 * kPatience);
+  EXPECT_EQ(gate.HopelessAt(), deadline);
+  EXPECT_TRUE(gate.TakeRefused(deadline - 1).empty());
+  EXPECT_EQ(gate.TakeRefused(deadline).size(), 1u);
+}
+
 TEST(QuorumGateTest, SaysFromWhenOnNothingIsToBeExpectedOfTheOthers) {
   QuorumGate gate(Four(), kStart);
   gate.SetUp(3, kStart);

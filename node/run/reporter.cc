@@ -64,7 +64,7 @@ NodeView Reporter::ViewWhileLoading() const {
   view.self = NodeId(config_.node_id() - 1);
   view.mode = static_cast<Mode>(config_.mode());
   view.value_bytes_max = config_.value_bytes_max();
-  view.uptime = EventLoop::ReadClock() - started_;
+  view.uptime = EventLoop::ReadClock() - first_start_;
   view.clients = clients_->Stats();
   view.nodes_needed = RowOf(view.mode).nodes_needed(config_.members_size());
   view.secured = members_.keys() != nullptr;
@@ -96,7 +96,7 @@ NodeView Reporter::View() const {
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
   view.now = now;
-  view.uptime = now - started_;
+  view.uptime = now - first_start_;
   view.is_draining = request_gate_.drains_since().has_value();
   const Store::KeyCounts keys = replica.store().CountKeys();
   view.keys = keys.all;

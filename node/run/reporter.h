@@ -60,6 +60,9 @@ class Reporter {
   void SetEtcd(const EtcdApi* api) { etcd_ = api; }
   // In modes with a leader.
   void SetProbe(const ReadProbe* probe) { probe_ = probe; }
+  // The uptime counts from this, which may lie in an earlier epoch.
+  Time first_start() const { return first_start_; }
+  void set_first_start(Time time) { first_start_ = time; }
   void NoteCertificate(absl::Time ends) { certificate_ends_ = ends; }
   void NoteIteration(const EventLoop& loop);
   void NoteLink(NodeId peer, bool is_congested) {
@@ -80,6 +83,7 @@ class Reporter {
   const UnconfirmedTail& tail_;
   const ClusterStats& stats_;
   const Time started_ = EventLoop::ReadClock();
+  Time first_start_ = started_;
   IterationTimes iterations_;
   Bottleneck bottleneck_;
   const flow::Admission* admission_ = nullptr;
