@@ -27,6 +27,9 @@ struct Hello {
   Meaning meaning = Meaning::kAsks;
   NodeId origin;
   Seq number;
+  // With kProcess: the sender can read transfer::Collected after a RangeReply. It is sent in
+  // the field `epoch`, which all releases ignore in a HELLO.
+  bool reads_collected = false;
 };
 
 // A process that speaks, as a number. One that has started without any record also asks
@@ -47,7 +50,8 @@ inline constexpr Seq kKeepsNoMore{uint64_t{1} << 61};
 constexpr Hello ReadHello(const Message& message) {
   using Meaning = Hello::Meaning;
   const auto& [epoch, origin, seq] = message.instance;
-  if (seq >= kProcessesBegin) return {Meaning::kProcess, origin, seq};
+  if (seq >= kProcessesBegin)
+    return {Meaning::kProcess, origin, seq, epoch != Epoch(0)};
   if (seq >= hello_internal::kKeepsNoMore) {
     return {Meaning::kKeepsNoMore, origin,
             Seq(seq - hello_internal::kKeepsNoMore)};
@@ -64,8 +68,9 @@ inline Message Tell(const Hello& hello) {
   if (hello.meaning == Hello::Meaning::kKeepsNoMore) {
     seq = hello_internal::kKeepsNoMore + hello.number.value();
   }
-  return {.kind = MessageKind::kHello,
-          .instance = {Epoch(0), hello.origin, seq}};
+  return {
+      .kind = MessageKind::kHello,
+      .instance = {Epoch(hello.reads_collected ? 1 : 0), hello.origin, seq}};
 }
 
 }  // namespace distdb

@@ -76,7 +76,7 @@ absl::StatusOr<std::unique_ptr<Replica>> Replica::Create(
     replica->clock_.Observe(TimestampOfBatch(own.payload.bytes()));
   }
   replica->replicator_->NoteStateBytes(replica->StateBytes());
-  replica->recovery_->Start(/*has_records=*/!records.empty());
+  replica->recovery_->Start(records);
   return replica;
 }
 
@@ -177,6 +177,7 @@ size_t Replica::StateBytes() const {
 
 void Replica::SupplyEntries(Effects& effects) {
   apply_.KeepForSnapshot();
+  recovery_->NoteSnapshotRun();
   if (replicator_->SnapshotSkips()) {
     Payload run = recovery_->NextRun();
     if (run.has_value()) {
@@ -193,6 +194,7 @@ void Replica::SupplyEntries(Effects& effects) {
   std::vector<Value> values;
   std::string entries = EncodeSnapshot(store_, last, chunk, &values);
   const std::optional<std::string> passed = store_.past().after();
+  if (last) recovery_->WriteSnapshotTrailer();
   replicator_->AppendEntries(Payload(std::move(entries), std::move(values)),
                              last, effects);
   if (!last) replicator_->NotePassed(passed.value_or(""));

@@ -145,6 +145,10 @@ class Streams {
   // No writes may come for a while. Begins a snapshot that is due, and asks peers for what they
   // have beyond this node, unless retransmission brings that anyway.
   virtual void Settle(Effects&) {}
+  // Begins a snapshot as soon as possible, however short the log is.
+  virtual void RequestSnapshot(Effects&) {}
+  // Sets the payload of the end mark, just before the last entries of a snapshot are appended.
+  virtual void SetSnapshotTrailer(Payload) {}
 };
 
 }  // namespace distdb

@@ -102,7 +102,15 @@ class Engine final : public Replicator {
     return snapshots_.WantsEntries() && renewal_.under_way == 0;
   }
   void AppendEntries(Payload entries, bool last, Effects& effects) override {
-    snapshots_.AppendEntries(std::move(entries), last, effects);
+    snapshots_.AppendEntries(std::move(entries), last, effects,
+                             std::exchange(trailer_, {}));
+  }
+  void SetSnapshotTrailer(Payload trailer) override {
+    trailer_ = std::move(trailer);
+  }
+  void RequestSnapshot(Effects& effects) override {
+    snapshots_.Want();
+    MaybeBeginSnapshot(effects);
   }
 
   // skip.cc
@@ -388,6 +396,7 @@ class Engine final : public Replicator {
   bool decides_early_ = false;     // Now; see the settings.
   bool has_ready_ = true;          // See Quorums.
   Renewal renewal_;
+  Payload trailer_;  // Absent between steps.
 };
 
 }  // namespace distdb::bracha

@@ -52,8 +52,10 @@ void Engine::NoteEarly() {
 }
 
 void Engine::SayProcess(NodeId to, Effects& effects) const {
-  effects.send.push_back({NodeSet::Of(to), Tell(Hello{Hello::Meaning::kProcess,
-                                                      NodeId(0), process_})});
+  const Hello hello{.meaning = Hello::Meaning::kProcess,
+                    .number = process_,
+                    .reads_collected = true};
+  effects.send.push_back({NodeSet::Of(to), Tell(hello)});
 }
 
 void Engine::SayEarly(NodeSet to, Effects& effects) const {

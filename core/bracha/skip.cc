@@ -31,8 +31,7 @@ Seq Engine::GoneUpTo(NodeId origin) const {
 
 void Engine::SkipTo(std::vector<StreamPoint> points, Effects& effects) {
   skip_ = std::move(points);
-  snapshots_.Want();
-  MaybeBeginSnapshot(effects);
+  RequestSnapshot(effects);
 }
 
 void Engine::BeginSkip() {

@@ -129,11 +129,8 @@ bool Participant::KnowsItsVotes() const {
   if (!seal().ignored.empty()) return true;
 
   const Replica& replica = host_.replica();
-  for (const NodeId origin : replica.Members()) {
-    if (replica.replicator().SilentUpTo(origin) > replica.Watermark(origin))
-      return false;
-  }
-  return !replica.recall().HasSaid() && !replica.recall().IsUnderWay();
+  return !transfer::HasLostVotes(replica.config(), replica.replicator()) &&
+         !replica.recall().HasSaid() && !replica.recall().IsUnderWay();
 }
 
 absl::Status Participant::Prepare(const Query& query) {

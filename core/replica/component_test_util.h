@@ -63,7 +63,7 @@ class ScriptedReplicator final : public Replicator {
 class ComponentTest : public ::testing::Test {
  protected:
   ComponentTest() {
-    recovery_.Start(/*has_records=*/true);
+    recovery_.Start({Record()});
     Pass(kSecond);
   }
 

@@ -123,7 +123,8 @@ std::vector<std::string> Store::Bury() {
 }
 
 std::optional<std::string> Store::DropTombstones(const std::string& first,
-                                                 Timestamp last, int count) {
+                                                 Timestamp last, int count,
+                                                 Timestamp* newest) {
   forgotten_ = std::max(forgotten_, last);
   std::vector<std::string> deleted;
   auto it = entries_.lower_bound(first);
@@ -131,6 +132,8 @@ std::optional<std::string> Store::DropTombstones(const std::string& first,
     const auto& [key, entry] = *it;
     if (entry.deleted && entry.version.timestamp <= last) {
       deleted.emplace_back(key);
+      if (newest != nullptr)
+        *newest = std::max(*newest, entry.version.timestamp);
     }
   }
   std::optional<std::string> next;

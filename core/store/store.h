@@ -68,9 +68,11 @@ class Store {
   void DropTombstones();
 
   // Looks at so many entries from `first` on, and takes away the tombstones up to
-  // this time. Returns where to go on; not set: that was all.
+  // this time. Returns where to go on; not set: that was all. Raises `newest` to the
+  // timestamp of each tombstone that it drops.
   std::optional<std::string> DropTombstones(const std::string& first,
-                                            Timestamp last, int count);
+                                            Timestamp last, int count,
+                                            Timestamp* newest = nullptr);
 
   // The latest time up to which tombstones were taken away, or are being so.
   Timestamp forgotten() const { return forgotten_; }

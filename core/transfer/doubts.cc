@@ -51,6 +51,14 @@ std::map<std::string, Version> Doubts::Latest(const Range& range,
   return latest;
 }
 
+std::optional<std::vector<Doubt>> Doubts::ToList(size_t bytes_max) const {
+  if (is_full() || bytes_ > bytes_max) return std::nullopt;
+  std::vector<Doubt> list;
+  list.reserve(keys_.size());
+  for (const auto& [key, holdings] : keys_) list.push_back({key, holdings, {}});
+  return list;
+}
+
 size_t Doubts::BytesOf(const std::string& key, const Holdings& holdings) {
   constexpr size_t kNode = 64;  // Of a map.
   return kNode + key.size() +

@@ -51,6 +51,12 @@ struct Doubt {
   Holdings holdings;
   // Those of the peers that do not hold it yet, but have heard of it.
   NodeSet in_doubt;
+
+  // This is a stored format (snapshot_trailer.h).
+  template <typename Archive>
+  void Fields(Archive& archive) {
+    archive(key, holdings, in_doubt);
+  }
 };
 
 class Doubts {
@@ -74,6 +80,9 @@ class Doubts {
   // make it later than it is, and never earlier. Of the range, one more than a run of so
   // many bytes has room for: so that ends before the last one.
   std::map<std::string, Version> Latest(const Range& range, size_t bytes) const;
+
+  // All of them; not set if it is full, or if they take more than `bytes_max`.
+  std::optional<std::vector<Doubt>> ToList(size_t bytes_max) const;
 
   void Add(Doubt doubt);
   // All keys are in doubt.

@@ -16,6 +16,13 @@ Floor WatermarksOf(const Streams& streams, int nodes) {
   return floor;
 }
 
+bool HasLostVotes(const Config& config, const Streams& streams) {
+  for (const NodeId origin : MembersOf(config)) {
+    if (streams.SilentUpTo(origin) > streams.Watermark(origin)) return true;
+  }
+  return false;
+}
+
 std::vector<PeerView> Floors::ViewsOf(const Streams& streams) const {
   std::vector<PeerView> views;
   views.reserve(static_cast<size_t>(others_.size()));
@@ -89,9 +96,12 @@ Floor Floors::Whole(const Streams& streams) const {
     Floor held = Held(streams);
     if (held != own) return held;
   }
-  for (int peers = try_.told_by == 0 ? most_ : try_.told_by; peers > proof_;
+  // The other peers may never reach what a dead one has told.
+  std::vector<PeerView> up = ViewsOf(streams);
+  std::erase_if(up, [](const PeerView& view) { return !view.up; });
+  for (int peers = try_.told_by == 0 ? most_ : try_.told_by; peers >= proof_;
        --peers) {
-    Floor floor = Bounded(ToldBy(peers, streams), streams);
+    Floor floor = Bounded(ToldBy(peers, streams, up), streams);
     if (floor != own) return floor;
   }
   return Furthest(streams);

@@ -6,8 +6,8 @@
 //   held         a window before what a correct peer has told, or what 2f + 1 have
 //                told, or what f + 1 keep no more. f + 1 correct ones have all of that,
 //                so nobody needs this node's votes there
-//   told by k    as far as k peers are in each stream, from most of them down to one
-//                more than may lie
+//   told by k    as far as k of the peers that are up have come in each stream, from
+//                most of them down to one more than may lie
 //   a part       one stream of these, where each peer lacks something else. What comes
 //                from the rest counts as newer, and the node has it or asks about it
 //                next
@@ -54,6 +54,9 @@ namespace distdb::transfer {
 
 // Of all streams.
 Floor WatermarksOf(const Streams& streams, int nodes);
+// Whether the node abstains in an open instance, because it may have voted there before it lost its
+// disk. It then counts as faulty.
+bool HasLostVotes(const Config& config, const Streams& streams);
 
 class Floors {
  public:
@@ -65,7 +68,9 @@ class Floors {
         others_(MembersOf(config).Without(config.self)) {}
 
   // As far as a correct peer is in each stream, or this node.
-  Floor Told(const Streams& streams) const { return ToldBy(proof_, streams); }
+  Floor Told(const Streams& streams) const {
+    return ToldBy(proof_, streams, ViewsOf(streams));
+  }
 
   // As far as this node may skip what the streams do not bring.
   Floor Furthest(const Streams& streams) const {
@@ -104,9 +109,6 @@ class Floors {
     }
   };
 
-  Floor ToldBy(int peers, const Streams& streams) const {
-    return ToldBy(peers, streams, ViewsOf(streams));
-  }
   Floor ToldBy(int peers, const Streams& streams,
                const std::vector<PeerView>& views) const;
   // What each of the others has told.

@@ -38,11 +38,14 @@ void Inquiry::Ask(NodeSet peers, Question question, const Config& config,
 bool Inquiry::Hear(NodeId from, const Message& message, Effects& effects) {
   if (message.instance.seq != number || !asked.Contains(from)) return false;
   RangeReply answer;
-  if (!ReadRangeReply(message.payload.bytes(), range, answer)) {
+  Collected told;
+  if (!ReadRangeReply(message.payload.bytes(), range, answer, &told) ||
+      told.floor.size() > size_t{kNodesMax}) {
     ReportMalformed(from, message, effects);
     return false;
   }
   answers[from] = std::move(answer);
+  collected[from] = std::move(told);
   return true;
 }
 

@@ -44,6 +44,7 @@ struct Inquiry {
   Timestamp forgotten;
   NodeSet asked;
   std::map<NodeId, RangeReply> answers;
+  std::map<NodeId, Collected> collected;  // One for each answer.
 
   // The next question: about the keys from `first` on, as many as one answer takes.
   void Begin(std::string first, const Floor& floor, const Store& store,
@@ -56,6 +57,7 @@ struct Inquiry {
   void End() {
     asked = NodeSet();
     answers.clear();
+    collected.clear();
   }
 
   bool HaveAllAnswered() const {
@@ -65,7 +67,8 @@ struct Inquiry {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(number, range, digest, own_keys, forgotten, asked, answers);
+    archive(number, range, digest, own_keys, forgotten, asked, answers,
+            collected);
   }
 };
 

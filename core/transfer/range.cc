@@ -1,6 +1,7 @@
 #include "core/transfer/range.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/fields.h"
 #include "core/knob.h"
@@ -14,8 +15,13 @@ Entry TombstoneOf(const Entry& entry) {
 }
 
 bool ReadRangeReply(absl::string_view bytes, const Range& range,
-                    RangeReply& answer) {
-  return ReadAll(bytes, answer) &&
+                    RangeReply& answer, Collected* collected) {
+  FieldReader reader(bytes);
+  reader(answer);
+  Collected told = Collected::Unknown();
+  if (reader.remaining() > 0) reader(told);
+  if (collected != nullptr) *collected = std::move(told);
+  return reader.ok() && reader.remaining() == 0 &&
          (!answer.last.has_value() || range.Contains(*answer.last)) &&
          CheckEntries(answer.entries).ok() &&
          CheckEntries(answer.doubtful).ok();
@@ -49,7 +55,9 @@ Run ReadRun(const Store& store, const Floor& floor, const Range& range,
       run.last = *std::move(last);
       return run;
     }
-    if (!is_doubtful && (it->entry.deleted || range.HasExpired(it->entry)) &&
+    // Keys from an earlier epoch have timestamp 0, which in `forgotten` means none.
+    if (!is_doubtful && forgotten > Timestamp(0) &&
+        (it->entry.deleted || range.HasExpired(it->entry)) &&
         it->entry.version.timestamp <= forgotten) {
       last.emplace(key);
       ++run.left_out;

@@ -20,6 +20,7 @@
 #include "absl/strings/string_view.h"
 #include "core/store/entry.h"
 #include "core/store/store.h"
+#include "core/transfer/collected.h"
 #include "core/types.h"
 
 namespace distdb::transfer {
@@ -107,7 +108,8 @@ struct Question {
 // Of a position that is not known.
 inline constexpr uint64_t kNoPosition = ~uint64_t{0};
 
-// What a COMPARED carries.
+// What a COMPARED carries. In a state transfer, the sender's Collected follows if the receiver can
+// read it (core/hello.h).
 struct RangeReply {
   // "Up to the floor, I have the same as you."
   bool is_same = false;
@@ -131,7 +133,7 @@ struct RangeReply {
 
 // False where the bytes are no answer to a question about `range`.
 bool ReadRangeReply(absl::string_view bytes, const Range& range,
-                    RangeReply& answer);
+                    RangeReply& answer, Collected* collected = nullptr);
 
 // Entries of a store in a range, as many as fit.
 struct Run {

@@ -5,6 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "core/fields.h"
 #include "core/store/entries_codec.h"
+#include "core/transfer/snapshot_trailer.h"
 #include "gtest/gtest.h"
 
 namespace distdb::transfer {
@@ -82,6 +83,17 @@ TEST(RangeTest, ARunLeavesOutABoundedNumberOfTombstones) {
   EXPECT_EQ(runs, 3);
 }
 
+// Or a new member whose clock is ahead would lack it, and its peers would take it for lost.
+TEST(RangeTest, AnExpiredKeyOfAnEarlierEpochIsSentAsATombstone) {
+  Store store;
+  store.Restore("k", {.version = {Timestamp(0), NodeId(0), Seq(1), 0},
+                      .value = "v",
+                      .expires_at = 5});
+  const Range later{.time = 6};
+  EXPECT_EQ(ReadRun(store, kFloor, later, 1'000).keys, 1u);
+  EXPECT_EQ(ReadRun(store, kFloor, later, 1'000, Timestamp(1)).keys, 0u);
+}
+
 // Other versions of distdb have to read them.
 TEST(RangeTest, QuestionsAndAnswersHaveTheseBytes) {
   const auto hex = [](auto value) {
@@ -116,6 +128,25 @@ TEST(RangeTest, QuestionsAndAnswersHaveTheseBytes) {
             "01000000"
             "0500000000000000"
             "0700000000000000");
+  EXPECT_EQ(hex(Collected{.newest = Timestamp(9), .floor = {Seq(3)}}),
+            "0900000000000000"
+            "01000000"
+            "0300000000000000");
+  const Doubt doubt{
+      .key = "k",
+      .holdings = {{NodeId(2), {Timestamp(4), NodeId(1), Seq(5), 6}}}};
+  EXPECT_EQ(hex(SnapshotTrailer{.lost_by_peers = 1,
+                                .named = Timestamp(2),
+                                .doubts = std::vector{doubt}}),
+            "000000000000000000000000"
+            "0100000000000000"
+            "0200000000000000"
+            "0101000000"
+            "010000006b"
+            "01000000"
+            "0102000000"
+            "040000000000000001000000050000000000000006000000"
+            "0000000000000000");
 }
 
 }  // namespace

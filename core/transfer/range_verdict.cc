@@ -32,6 +32,7 @@ struct Ballot {
   int reached = 0;  // They have what this node has, or something older.
   int newer = 0;    // Than the floor.
   int gone = 0;     // They have deleted it, and may have forgotten that.
+  int lost = 0;     // They lack it, and cannot have deleted it.
   std::vector<std::pair<EntryPtr, int>> others;
   Holdings holdings;
   NodeSet in_doubt;  // See Doubt.
@@ -66,9 +67,12 @@ Ballot Poll(const std::string& key, const EntryPtr& held, const Floor& floor,
     if (entry == nullptr && is_there && !claim->is_same &&
         IsWithin(held->version, floor) && may_be_collected(key)) {
       // It has delivered that, and holds it no more.
-      ++ballot.gone;
-      ballot.holdings[claim->peer] = Version();
-      continue;
+      if (claim->collected.MayHaveDeleted(held->version.timestamp)) {
+        ++ballot.gone;
+        ballot.holdings[claim->peer] = Version();
+        continue;
+      }
+      ++ballot.lost;
     }
     if (entry == nullptr) {
       // It has none, or the same as this node had when it asked.
@@ -173,6 +177,7 @@ RangeVerdict Judge(const Store& own, const Floor& floor, const Range& range,
         [proof](const auto& known) { return known.second >= proof; });
     if (ballot.reached >= proof) {
       // The node has it.
+      if (ballot.lost >= proof) ++verdict.lost;
     } else if (proven != ballot.others.end()) {
       AppendEntry(verdict.lacking, key, *proven->first);
     } else if (ballot.gone >= proof) {

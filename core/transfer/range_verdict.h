@@ -3,7 +3,8 @@
 //
 //   * Enough peers with what the node has, or something older, prove that.
 //   * Enough peers with another entry prove that one. Those that have forgotten a
-//     deleted key (tombstone_horizon.h) prove that it is gone.
+//     deleted key (tombstone_horizon.h) prove that it is gone. But a peer that lacks the key, and
+//     has collected no tombstone as new as the node's entry, has lost data. The node keeps the key.
 //   * Enough peers with something newer than the floor prove that the streams
 //     bring the winner. Until then the key is in doubt (doubts.h).
 //   * Else more peers have to be asked, or the same ones a little later. Correct
@@ -42,6 +43,7 @@ struct PeerClaim {
   std::optional<std::string> last;  // See RangeReply.
   Store entries;
   Store doubtful;
+  Collected collected = Collected::Unknown();
 };
 
 // Requires answers that ReadRangeReply has found good.
@@ -56,6 +58,7 @@ struct RangeVerdict {
   std::string lacking;
   std::vector<Doubt> doubts;
   uint64_t keys = 0;  // Those that peers have named.
+  uint64_t lost = 0;  // Those that enough peers lack, and cannot have deleted.
 };
 
 // How much the node insists on: each step less.

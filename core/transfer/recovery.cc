@@ -2,14 +2,19 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/check.h"
+#include "core/fields.h"
+#include "core/snapshot/snapshot.h"
 #include "core/store/entries_codec.h"
 #include "core/transfer/rollbacks.h"
+#include "core/transfer/snapshot_trailer.h"
 #include "core/transfer/topic.h"
 
 namespace distdb::transfer {
@@ -30,15 +35,54 @@ Recovery::Recovery(const Config& config, const Bounds& bounds, Streams& streams,
 
 Recovery::~Recovery() = default;
 
-void Recovery::Start(bool has_records) {
+void Recovery::Start(absl::Span<const Record> records) {
   DoubtWhatMayBeDecided();
   if (!IsAlone(config_) && streams_.MaySkip()) {
-    recall_.Start(ProcessNumber(config_.raft.process, !has_records),
+    recall_.Start(ProcessNumber(config_.raft.process, records.empty()),
                   /*has_written=*/streams_.NextOwn() > Seq(1));
   }
-  if (streams_.IsDoubtful()) transfer_.DoubtAll();
+  if (streams_.MaySkip()) ReadSnapshotTrailer(records);
   horizon_.Recover(streams_);
   rollbacks_->Start();
+}
+
+void Recovery::ReadSnapshotTrailer(absl::Span<const Record> records) {
+  const std::optional<SnapshotPlace> place = FindSnapshot(records);
+  if (!place.has_value()) return;  // The log has every tombstone.
+  SnapshotTrailer trailer;
+  if (!ReadAll(records[place->end].payload.Borrow().bytes(), trailer)) {
+    trailer = SnapshotTrailer();
+    if (horizon_.is_on())
+      trailer.collected = {clock_.applied(),
+                           WatermarksOf(streams_, config_.nodes)};
+  }
+  horizon_.NoteCollected(trailer.collected);
+  scrub_.NoteLostByPeers(trailer.lost_by_peers);
+  has_saved_loss_ = trailer.lost_by_peers > 0;
+  if (!streams_.IsDoubtful()) return;
+  transfer_.RestoreDoubts(std::move(trailer.doubts), trailer.named);
+  HearNamed();
+  transfer_.ReviewAll(store_);
+  transfer_.NoteSkipped(streams_);
+  streams_.SetDoubtful(transfer_.IsDoubtful());
+}
+
+void Recovery::NoteSnapshotRun() {
+  if (config_.mode != Mode::kBracha) return;
+  const Seq number = streams_.SnapshotOf().number;
+  // A doubt that ends later may be about an entry that the snapshot has passed.
+  if (std::exchange(snapshot_, number) != number)
+    snapshot_doubts_ = transfer_.DoubtsOfSnapshot(streams_.SnapshotSkips());
+}
+
+void Recovery::WriteSnapshotTrailer() {
+  if (config_.mode != Mode::kBracha) return;
+  const SnapshotTrailer trailer{.collected = horizon_.collected(),
+                                .lost_by_peers = scrub_.lost_by_peers(),
+                                .named = transfer_.named(),
+                                .doubts = std::exchange(snapshot_doubts_, {})};
+  if (horizon_.is_on() || streams_.IsLogDoubtful() || trailer.lost_by_peers > 0)
+    streams_.SetSnapshotTrailer(ToPayload(trailer));
 }
 
 void Recovery::DoubtWhatMayBeDecided() {
@@ -70,6 +114,10 @@ void Recovery::HandleTick(Time now, WallTime wall_now, Effects& effects) {
 }
 
 void Recovery::ForgetDeleted(Effects& effects) {
+  // After a restart, the peers may have collected tombstones that are newer than the lost keys.
+  const bool has_loss = scrub_.lost_by_peers() > 0;
+  if (std::exchange(has_saved_loss_, has_loss) != has_loss)
+    streams_.RequestSnapshot(effects);
   const bool is_whole =
       transfer_.SeeksNothing() && !recall_.IsUnderWay() && !recall_.HasSaid();
   horizon_.HandleTick(now_, clock_.applied(), is_whole, transfer_, streams_,
@@ -78,6 +126,7 @@ void Recovery::ForgetDeleted(Effects& effects) {
 
 void Recovery::HandlePeerUp(NodeId peer, Effects& effects) {
   transfer_.HandlePeerUp(peer, effects);
+  server_.NoteReadsCollected(peer, false);
   horizon_.HandlePeerUp(peer);
   recall_.HandlePeer(peer);
   rollbacks_->HandlePeerUp(peer);
@@ -87,6 +136,8 @@ void Recovery::HandleHello(NodeId from, const Hello& hello, Effects& effects) {
   if (hello.meaning == Hello::Meaning::kAsksWhoKnows) {
     server_.NoteLack(from, now_);
   }
+  if (hello.meaning == Hello::Meaning::kProcess)
+    server_.NoteReadsCollected(from, hello.reads_collected);
   if (hello.meaning == Hello::Meaning::kProcess && HasNothing(hello.number)) {
     server_.AnswerVoteRecovery(from, hello.number, Seq(1), now_, horizon_,
                                streams_, effects);
@@ -140,6 +191,8 @@ Recovery::Change Recovery::HandleCompared(NodeId from, const Message& message,
   const Payload run =
       transfer_.HandleAnswer(from, message, store_, streams_, effects);
   HearNamed();
+  horizon_.NoteCollected(transfer_.inherited());
+  scrub_.NoteLostByPeers(transfer_.TakeLostByPeers());
   if (run.has_value()) TakeRun(run);
   if (was_doubtful) streams_.SetDoubtful(transfer_.IsDoubtful());
   return {.store = run.has_value(), .doubts = was_doubtful};

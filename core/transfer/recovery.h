@@ -15,13 +15,17 @@
 #define DISTDB_CORE_TRANSFER_RECOVERY_H_
 
 #include <memory>
+#include <optional>
+#include <vector>
 
+#include "absl/types/span.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/hello.h"
 #include "core/message.h"
 #include "core/payload.h"
+#include "core/record.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
 #include "core/store/store.h"
@@ -58,7 +62,7 @@ class Recovery {
   ~Recovery();
 
   // Before the first event, with what the records say in the store.
-  void Start(bool has_records);
+  void Start(absl::Span<const Record> records);
 
   void HandleTick(Time now, WallTime wall_now, Effects& effects);
   void HandlePeerUp(NodeId peer, Effects& effects);
@@ -76,10 +80,13 @@ class Recovery {
   // A snapshot is on disk with what was taken from peers. `has_skipped`: streams have.
   void HandleSkipped(bool has_skipped);
 
-  // Forgets deleted keys that can come to no harm.
+  // Forgets deleted keys that can come to no harm. Only for a tick that may have effects.
   void ForgetDeleted(Effects& effects);
   // The next of what the snapshot under way has beside the store; absent: that is all.
   Payload NextRun() { return transfer_.NextRun(); }
+  // Before each run of entries that a snapshot gets, and again once it is known to be the last.
+  void NoteSnapshotRun();
+  void WriteSnapshotTrailer();
   // Its mutations are in the store now.
   void Review(const BatchView& batch);
 
@@ -119,10 +126,12 @@ class Recovery {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(now_, transfer_, server_, scrub_, recall_, horizon_, *rollbacks_);
+    archive(now_, transfer_, server_, scrub_, recall_, horizon_, *rollbacks_,
+            snapshot_, snapshot_doubts_, has_saved_loss_);
   }
 
  private:
+  void ReadSnapshotTrailer(absl::Span<const Record> records);
   // Before this start clients may have seen what no record says (Effects::decided).
   void DoubtWhatMayBeDecided();
   // The clock goes on from what peers have named.
@@ -140,6 +149,10 @@ class Recovery {
   VoteRecovery recall_;
   TombstoneHorizon horizon_;
   const std::unique_ptr<Rollbacks> rollbacks_;
+  Seq snapshot_;  // The last one that has got entries.
+  std::optional<std::vector<Doubt>> snapshot_doubts_;  // For its trailer.
+  // Whether the latest snapshot, or a requested one, says that peers have lost keys.
+  bool has_saved_loss_ = false;
 };
 
 }  // namespace distdb::transfer

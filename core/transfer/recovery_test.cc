@@ -152,7 +152,7 @@ TEST_F(RecoveryPartsTest, OnlyAWellFormedAnswerOfWhoWasAskedCounts) {
 
 TEST_F(RecoveryPartsTest, ANodeAnswersOnlyForAFloorThatItCanVouchFor) {
   own_[0] = Seq(5);
-  TickHorizon(1);
+  horizon_.NoteCollected({.floor = own_});
   const auto serves = [&](uint64_t seq) {
     return IsServed(With(Question{.floor = {Seq(seq), {}, {}, {}}}, Seq(2)));
   };
@@ -224,7 +224,7 @@ TEST_F(RecoveryPartsTest, AMalformedOwnProposalHidesNoLaterOneFromDoubt) {
   HybridClock clock;
   Recovery recovery(config_, {.proof = 2, .scrub_proof = 2}, *this, store_,
                     clock);
-  recovery.Start(/*has_records=*/true);
+  recovery.Start({Record()});
   EXPECT_TRUE(recovery.transfer().doubts().IsAbout("k"));
 }
 

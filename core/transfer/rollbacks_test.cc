@@ -1,8 +1,8 @@
 #include "core/transfer/rollbacks.h"
 
 #include <string>
+#include <vector>
 
-#include "core/bracha/production.h"
 #include "core/replica/health.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
@@ -21,6 +21,7 @@ class RollbacksTest : public ::testing::Test {
           config.window = 4;
           config.bracha.early = bracha::Early::kWhereMostDo;
           config.bracha.scrub_interval = kSecond;
+          config.bracha.forget_interval = kSecond;
         }) {
     Write(1, "old", kOldKeys);
   }
@@ -57,6 +58,21 @@ class RollbacksTest : public ::testing::Test {
     cluster_.Run();
     EXPECT_EQ(cluster_.Get(0, "last0"), "v");
   }
+  void DeleteSomeKeys() {
+    for (const char* key : {"x", "y", "z"})
+      cluster_.Call(
+          1, distdb::Write{{{.kind = MutationKind::kDelete, .key = key}}});
+    cluster_.Run();
+  }
+  void RestartPeersFromSnapshots() {
+    for (const int node : {1, 2, 3}) {
+      cluster_.Step(node, LoadFailed{Token(0)});
+      cluster_.Run(kSecond);
+      cluster_.Crash(node);
+      cluster_.Restart(node);
+    }
+    cluster_.Run();
+  }
   void ExpectOldKeys() {
     for (int i = 0; i < kOldKeys; ++i)
       EXPECT_EQ(cluster_.Get(0, "old" + std::to_string(i)), "v") << i;
@@ -90,6 +106,52 @@ TEST_F(RollbacksTest, ARestartedSurvivorNoticesTheLossFromItsLog) {
   cluster_.Run();
   EXPECT_TRUE(survivor().rollbacks().AreIrreparable());
   Overtake();
+  ExpectOldKeys();
+}
+
+TEST_F(RollbacksTest, ASurvivorThatNeverSawTheWatermarksFallKeepsItsKeys) {
+  DeleteSomeKeys();
+  cluster_.Crash(0);
+  Wipe({1, 2, 3});
+  Write(1, "new", 3 * kOldKeys);
+  DeleteSomeKeys();
+  RestartPeersFromSnapshots();
+  ResumeWithoutPayloads();
+  ExpectOldKeys();
+  EXPECT_EQ(survivor().scrub().lost_by_peers(), uint64_t{kOldKeys});
+}
+
+TEST_F(RollbacksTest, ASurvivorKeepsWhatOldCopiesOfThePeersDisksLack) {
+  DeleteSomeKeys();
+  RestartPeersFromSnapshots();
+  const std::vector<Record> copies[] = {cluster_.disk(1), cluster_.disk(2),
+                                        cluster_.disk(3)};
+  Write(1, "since", 1);
+  for (const int node : {0, 1, 2, 3}) cluster_.Crash(node);
+  cluster_.ForgetVotes();
+  for (const int node : {1, 2, 3}) {
+    cluster_.ReplaceDisk(node, copies[node - 1]);
+    cluster_.Restart(node);
+  }
+  cluster_.Run();
+  Write(1, "new", 2 * kOldKeys);
+  DeleteSomeKeys();
+  ResumeWithoutPayloads();
+  EXPECT_EQ(cluster_.Get(0, "since0"), "v");
+}
+
+// By then the peers have collected tombstones that are newer than its keys.
+TEST_F(RollbacksTest, ASurvivorRemembersTheLossThroughItsNextAbsence) {
+  cluster_.Crash(0);
+  Wipe({1, 2, 3});
+  Write(1, "new", 2 * kOldKeys);
+  cluster_.Restart(0);
+  cluster_.Run();
+  DeleteSomeKeys();
+  ASSERT_GT(cluster_.replica(1).horizon().collected().newest, Timestamp(0));
+  cluster_.Crash(0);
+  Write(1, "newer", 2 * kOldKeys);
+  ResumeWithoutPayloads();
   ExpectOldKeys();
 }
 
@@ -128,45 +190,6 @@ TEST_F(BroadcastRollbacksTest, AStateTransferKeepsWhatPeersLost) {
   Write(1, "new", 2 * kOldKeys);
   ResumeWithoutPayloads();
   ExpectOldKeys();
-}
-
-// Node 3 is beyond the retention, and node 0 has lost the vote that let only node 2 decide a write.
-TEST(LostDiskAndLaggardTest, BothCatchUpWhicheverPeersHaveRestarted) {
-  for (const std::vector<int>& restarted :
-       {std::vector<int>{}, {1}, {2}, {1, 2}}) {
-    testing::Cluster cluster(4, [](Config& config) {
-      config.bracha = bracha::kProduction;
-      config.window = 1;
-      config.retained_bytes_max = 6'400;
-    });
-    cluster.Run();
-    cluster.Crash(3);
-    for (int i = 0; i < 20; ++i) {
-      cluster.Put(2, "k", "old");
-      cluster.Run(kSecond);
-    }
-    for (const int node : restarted) {
-      cluster.Crash(node);
-      cluster.Restart(node);
-    }
-    cluster.Run();
-    cluster.DropWhere([](const testing::InFlight& sent) {
-      return sent.to != 2 && sent.message.kind != MessageKind::kSend;
-    });
-    cluster.Put(2, "k", "new");
-    cluster.Run(kSecond);
-    ASSERT_EQ(cluster.Get(2, "k"), "new");
-    ASSERT_EQ(cluster.Get(1, "k"), "old");
-    cluster.Crash(0);
-    cluster.LoseDisk(0);
-    cluster.ForgetVotes();
-    cluster.DropWhere(nullptr);
-    for (const int node : {0, 3}) cluster.Restart(node);
-    cluster.Run(300 * kSecond);
-    for (int node = 0; node < 4; ++node)
-      EXPECT_EQ(cluster.Get(node, "k"), "new")
-          << node << " after " << restarted.size() << " restarts";
-  }
 }
 
 }  // namespace

@@ -82,6 +82,12 @@ class Scrub {
     distrusts_peers_ = true;
     is_pass_complete_ = false;
   }
+  // A state transfer, or this node before its restart, has found so many of lost_by_peers().
+  void NoteLostByPeers(uint64_t keys) {
+    if (keys == 0) return;
+    lost_ = std::max(lost_, keys);
+    DistrustPeers();
+  }
   bool distrusts_peers() const { return distrusts_peers_; }
 
   // See core/fields.h.

@@ -51,16 +51,13 @@ void Server::Answer(NodeId from, const Message& message, Time now,
     return;
   }
   if (topic != Topic::kScrub) asked_at_[from.value()] = now;
-  const Floor& forgot_at = horizon.forgot_at();
+  const Collected& collected = horizon.collected();
   for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
     // It will be asked again, if others do not get there first.
     const Seq floor = question.floor[origin.value()];
     if (streams.Watermark(origin) < floor) return;
     const Seq has = question.has.empty() ? floor : question.has[origin.value()];
-    if (!forgot_at.empty() &&
-        std::max(floor, has) < forgot_at[origin.value()]) {
-      return;
-    }
+    if (std::max(floor, has) < collected.floor[origin.value()]) return;
   }
   if (doubts.is_full() && doubts.IsAbout(question.range)) return;
   bracha::PayloadShare& share = shares_[from.value()];
@@ -87,9 +84,14 @@ void Server::Answer(NodeId from, const Message& message, Time now,
               .value_or(kNoPosition));
     }
   }
-  effects.send.push_back(
-      {NodeSet::Of(from), MessageWith(answer, MessageKind::kCompared,
-                                      message.instance.seq, config_)});
+  const auto send = [&](const auto& content) {
+    effects.send.push_back(
+        {NodeSet::Of(from), MessageWith(content, MessageKind::kCompared,
+                                        message.instance.seq, config_)});
+  };
+  if (topic == Topic::kEntries && reads_collected_.Contains(from))
+    return send(std::pair(std::move(answer), collected));
+  send(answer);
 }
 
 }  // namespace distdb::transfer

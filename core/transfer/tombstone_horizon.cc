@@ -49,14 +49,14 @@ TombstoneHorizon::TombstoneHorizon(const Config& config)
       deadline_(IsOn(config) ? Time(0) : kNever),
       held_(static_cast<size_t>(config.nodes),
             std::vector<Promise>(static_cast<size_t>(config.nodes))),
-      later_(static_cast<size_t>(config.nodes)) {}
+      later_(static_cast<size_t>(config.nodes)),
+      collected_{.floor = Floor(static_cast<size_t>(config.nodes))} {}
 
 void TombstoneHorizon::HandleTick(Time now, Timestamp applied, bool is_whole,
                                   const Transfer& transfer, Streams& streams,
                                   Store& store, Effects& effects) {
   if (now < deadline_) return;
   deadline_ = now + config_.bracha.forget_interval;
-  if (forgot_at_.empty()) forgot_at_ = WatermarksOf(streams, config_.nodes);
   if (!HasSomeToForget(store)) return;
   if (!next_.has_value()) {
     if (is_whole) {
@@ -72,16 +72,17 @@ void TombstoneHorizon::HandleTick(Time now, Timestamp applied, bool is_whole,
     snapshot_ = streams.SnapshotOf().number;
     next_ = "";
     for (const NodeId origin : MembersOf(config_)) {
-      Seq& forgot_at = forgot_at_[origin.value()];
-      forgot_at = std::max(forgot_at,
-                           LastBefore(end, origin, streams.Watermark(origin)));
+      Seq& floor = collected_.floor[origin.value()];
+      floor =
+          std::max(floor, LastBefore(end, origin, streams.Watermark(origin)));
     }
   }
   const bool is_too_soon =
       streams.IsWritingSnapshot() && streams.SnapshotOf().number == snapshot_;
   if (!is_whole || is_too_soon) return;
   next_ = store.DropTombstones(*next_, end_,
-                               Lowered(Knob::kDroppedTombstones, kEntries));
+                               Lowered(Knob::kDroppedTombstones, kEntries),
+                               &collected_.newest);
   if (next_.has_value()) deadline_ = now + config_.bracha.forget_interval / 500;
 }
 

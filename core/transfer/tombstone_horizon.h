@@ -27,7 +27,7 @@
 // snapshot: under load one follows the other.
 //
 // A node that compares its store with this one must have delivered all that is as
-// old as what this one has forgotten (`forgot_at`), or it could take a key for new
+// old as what this one has forgotten (collected.h), or it could take a key for new
 // that is long gone. So a node promises nothing later than what it had when it last
 // had all that peers told of.
 
@@ -48,6 +48,7 @@
 #include "core/store/hybrid_clock.h"
 #include "core/store/store.h"
 #include "core/streams.h"
+#include "core/transfer/collected.h"
 #include "core/transfer/range.h"
 #include "core/types.h"
 
@@ -84,6 +85,11 @@ class TombstoneHorizon {
   absl::Status CheckLog(const Streams& streams) const;
   // After a start: to what this node has held others.
   void Recover(const Streams& streams);
+  // The store may lack these tombstones too.
+  void NoteCollected(const Collected& collected) {
+    collected_.Merge(collected);
+  }
+  bool is_on() const { return deadline_ != kNever; }
   // A node tells of them while it has deleted keys to forget. Later it answers who still
   // has some.
   void HandlePromises(NodeId from, const Message& message, const Store& store,
@@ -103,7 +109,8 @@ class TombstoneHorizon {
     return std::max(held_[config_.self.value()][origin.value()].time,
                     later_[origin.value()].time);
   }
-  const Floor& forgot_at() const { return forgot_at_; }
+  // Its floor names every origin.
+  const Collected& collected() const { return collected_; }
   // Who has promised nothing of late, so that deleted keys stay. For an operator.
   NodeSet HeldUpBy(const Streams& streams) const;
 
@@ -111,7 +118,7 @@ class TombstoneHorizon {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(deadline_, held_, later_, kept_, told_, caught_up_, goal_,
-            goal_time_, end_, snapshot_, forgot_at_, next_);
+            goal_time_, end_, snapshot_, collected_, next_);
   }
 
  private:
@@ -147,7 +154,7 @@ class TombstoneHorizon {
   Timestamp goal_time_;
   Timestamp end_;
   Seq snapshot_;  // The last one that had begun when that was found.
-  Floor forgot_at_;
+  Collected collected_;
   // From where on it goes on to look for what can be forgotten; not set: it is
   // through.
   std::optional<std::string> next_;

@@ -225,6 +225,40 @@ TEST(HorizonTest, AnOldDiskBringsNoDeletedKeyBack) {
   }
 }
 
+// The peers either have their stores from state transfers, and so have dropped no tombstone
+// themselves, or take the node for an earlier release, and so do not say what they have dropped.
+TEST(HorizonTest, AnOldDiskBringsNoDeletedKeyBackWhateverItsPeersKnow) {
+  for (const bool are_replaced : {false, true}) {
+    Cluster cluster(4, [](Config& config) {
+      Forgets(config);
+      config.retained_bytes_max = 4 * 4'000;
+    });
+    for (int i = 0; i < 50; ++i) cluster.Put(i % 4, Key(i), "v");
+    cluster.Run();
+    const std::vector<Record> old = cluster.disk(3);
+    for (int i = 0; i < 50; i += 2) Delete(cluster, i % 4, Key(i));
+    cluster.Run(60 * kSecond);
+    for (int node = 0; node < 3 && are_replaced; ++node) {
+      cluster.Crash(node);
+      cluster.LoseDisk(node);
+      cluster.Restart(node);
+      cluster.Run(60 * kSecond);
+      cluster.Crash(node);
+      cluster.Restart(node);
+    }
+    cluster.EditSent([are_replaced](InFlight& sent) {
+      if (!are_replaced && sent.message.kind == MessageKind::kHello)
+        sent.message.instance.epoch = Epoch(0);
+    });
+    cluster.Crash(3);
+    cluster.ReplaceDisk(3, old);
+    cluster.Restart(3);
+    cluster.Run(60 * kSecond);
+    EXPECT_EQ(cluster.replica(3).store().live_keys(), 25u) << are_replaced;
+    EXPECT_EQ(cluster.replica(3).scrub().lost_by_peers(), 0u);
+  }
+}
+
 // Node 1 writes "k", which is deleted, and forgotten. Returns when it was written.
 Timestamp WriteAndForget(Cluster& cluster) {
   cluster.Put(1, "k", "v");

@@ -32,21 +32,26 @@ constexpr uint32_t kRounds = 3;
 // Where what one node has may come to no other one, keys stay in doubt for so many checks.
 constexpr uint32_t kVainChecks = 50;
 
-bool HasLostVotes(const Config& config, const Streams& streams) {
-  return !MembersOf(config)
-              .Where([&](NodeId origin) {
-                return streams.SilentUpTo(origin) > streams.Watermark(origin);
-              })
-              .empty();
-}
-
 }  // namespace
 
-void Transfer::DoubtAll() {
-  doubts_.AddAll();
+void Transfer::RestoreDoubts(std::optional<std::vector<Doubt>> doubts,
+                             Timestamp named) {
+  named_ = named;
+  if (doubts.has_value()) {
+    for (Doubt& doubt : *doubts) doubts_.Add(std::move(doubt));
+  } else {
+    doubts_.AddAll();
+  }
   has_records_ = false;  // Not of all that.
   phase_ = Phase::kWatching;
   deadline_ = Time(0);
+}
+
+std::optional<std::vector<Doubt>> Transfer::DoubtsOfSnapshot(bool skips) const {
+  if (!skips) return DoubtsOfTold().ToList(config_.payload_bytes_max);
+  Doubts doubts = found_;
+  doubts.KeepOwn(doubts_);
+  return doubts.ToList(config_.payload_bytes_max);
 }
 
 void Transfer::DoubtUntil(const std::string& key, const Version& version,
@@ -102,6 +107,7 @@ void Transfer::Forget() {
   next_run_ = 0;
   bytes_ = keys_ = keys_told_ = 0;
   found_ = Doubts(proof_, config_.waiting_reads_bytes_max);
+  found_collected_ = Collected();
 }
 
 void Transfer::Look(const Store& store, const Streams& streams,
@@ -345,7 +351,9 @@ Payload Transfer::HandleAnswer(NodeId from, const Message& message,
 
 RangeVerdict Transfer::Decide(const Store& store) const {
   if (static_cast<int>(inquiry_.answers.size()) < proof_) return RangeVerdict();
-  const std::vector<PeerClaim> claims = ReadClaims(inquiry_.answers);
+  std::vector<PeerClaim> claims = ReadClaims(inquiry_.answers);
+  for (PeerClaim& claim : claims)
+    claim.collected = inquiry_.collected.at(claim.peer);
   Patience patience = rounds_ > 1 ? Patience::kAllAsked : Patience::kAsksOn;
   if (rounds_ >= kRounds && floors_.is_held()) patience = Patience::kAllHeld;
   std::vector<const PeerClaim*> all;
@@ -374,15 +382,27 @@ void Transfer::NoteNamed(const Doubt& doubt) {
   }
 }
 
+void Transfer::NoteCollected(const Streams& streams) {
+  for (auto [peer, told] : inquiry_.collected) {
+    // A correct peer would not have answered with a higher floor.
+    told.floor.resize(floor_.size());
+    for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+      Seq& seq = told.floor[origin.value()];
+      seq = std::min(
+          seq, std::max(floor_[origin.value()], streams.Watermark(origin)));
+    }
+    (phase_ == Phase::kComparing ? found_collected_ : inherited_).Merge(told);
+  }
+}
+
 Payload Transfer::Consider(const Store& store, Streams& streams,
                            Effects& effects) {
   // If this node is the one faulty member, any floor that two peers answer for is held. A lower one
-  // may be no way out, because a peer answers for none below the watermarks of its last start.
+  // may be no way out, because a peer answers for none below Collected::floor.
   if (phase_ == Phase::kComparing && rounds_ >= kRounds && proof_ == 2 &&
       inquiry_.answers.size() >= 2 && HasLostVotes(config_, streams))
     floors_.Reset();
   RangeVerdict verdict = Decide(store);
-
   if (!verdict.is_settled) {
     // Those that are asked may agree yet. Where all are, they soon will.
     if (inquiry_.HaveAllAnswered() && inquiry_.asked.size() >= proof_ &&
@@ -401,6 +421,8 @@ Payload Transfer::Consider(const Store& store, Streams& streams,
   wait_ =
       std::max({config_.resend_interval, wait_ / 2, kAnswers * first_took_});
   for (const Doubt& doubt : verdict.doubts) NoteNamed(doubt);
+  NoteCollected(streams);
+  lost_by_peers_ += verdict.lost;
   if (verdict.last.has_value()) inquiry_.range.last = std::move(verdict.last);
   keys_ += std::max(inquiry_.own_keys, verdict.keys);
   if (phase_ == Phase::kComparing) {
@@ -476,6 +498,7 @@ void Transfer::End(Streams& streams, Effects& effects) {
   for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
     points.push_back({floor_[origin.value()], PositionOf(origin).value_or(0)});
   }
+  inherited_.Merge(found_collected_);
   phase_ = Phase::kSkipping;
   deadline_ = now_ + config_.resend_interval_max;
   inquiry_.End();

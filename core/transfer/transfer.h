@@ -20,8 +20,8 @@
 //
 // After that some keys are in doubt, until the streams have brought what is newer
 // of them (doubts.h). Of those that stay in doubt the node asks again, without a
-// floor that lies behind: what is proven then goes into the store at once. So it
-// does after a crash, of all keys: the snapshot says that some were in doubt.
+// floor that lies behind: what is proven then goes into the store at once. The
+// snapshot lists them for a restart (snapshot_trailer.h).
 //
 // One question is under way at a time, to as many peers as prove something. Who
 // is slow to answer is asked last. Memory: an answer per peer, each a run of the
@@ -37,6 +37,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/config.h"
@@ -51,6 +52,7 @@
 #include "core/state_listener.h"
 #include "core/store/store.h"
 #include "core/streams.h"
+#include "core/transfer/collected.h"
 #include "core/transfer/doubts.h"
 #include "core/transfer/floors.h"
 #include "core/transfer/inquiry.h"
@@ -78,8 +80,10 @@ class Transfer {
         doubts_(proof, config.waiting_reads_bytes_max),
         found_(proof, config.waiting_reads_bytes_max) {}
 
-  // The store is one of which some keys were in doubt.
-  void DoubtAll();
+  // The store is that of a snapshot in which these keys were in doubt; not set: all keys.
+  void RestoreDoubts(std::optional<std::vector<Doubt>> doubts, Timestamp named);
+  // Those of a snapshot that begins now. `skips`: see Streams::SnapshotSkips.
+  std::optional<std::vector<Doubt>> DoubtsOfSnapshot(bool skips) const;
   // The key is in doubt until the store has this version of it, or a newer one. Mostly
   // the streams bring it in a moment.
   void DoubtUntil(const std::string& key, const Version& version,
@@ -141,11 +145,15 @@ class Transfer {
   // The latest write that peers have named, of which the store may know nothing.
   // A node whose streams have skipped that comes after it all the same.
   Timestamp named() const { return named_; }
+  // What the peers lacked whose entries are in the store, or in the snapshot that skips.
+  const Collected& inherited() const { return inherited_; }
   // Whether this node has nothing yet, and enough peers have told of something. So
   // its disk may be new, and nobody shall take its store for that of the cluster.
   bool HasYetToBegin() const { return !begun_.empty(); }
   // Peers that are up and answer questions.
   NodeSet knows() const { return knows_; }
+  // How many keys the peers have turned out to have lost, since the last call.
+  uint64_t TakeLostByPeers() { return std::exchange(lost_by_peers_, 0); }
   // Whether there is nothing that the store should have and may not.
   bool IsAtRest() const { return phase_ == Phase::kIdle && IsWhole(); }
   // Whether this node asks peers for nothing. The streams may bring more: under load they
@@ -186,7 +194,7 @@ class Transfer {
             late_, floor_, next_floor_, floor_at_, positions_, has_, runs_,
             next_run_, bytes_, percent_, keys_, keys_told_, doubts_, found_,
             begun_, brings_, number_at_, first_took_, looks_, vain_checks_,
-            distrusts_peers_);
+            distrusts_peers_, inherited_, found_collected_, lost_by_peers_);
   }
 
  private:
@@ -226,6 +234,8 @@ class Transfer {
   RangeVerdict Decide(const Store& store) const;
   // What peers hold of a key that is in doubt.
   void NoteNamed(const Doubt& doubt);
+  // The answers have settled a range.
+  void NoteCollected(const Streams& streams);
   Payload Consider(const Store& store, Streams& streams, Effects& effects);
   void End(Streams& streams, Effects& effects);
   // As `proof` peers have told it.
@@ -277,7 +287,10 @@ class Transfer {
   uint64_t keys_told_ = 0;
   const Doubts no_doubts_{proof_, 0};
   Doubts doubts_;
-  Doubts found_;    // Those that there will be once the streams have skipped.
+  Doubts found_;  // Those that there will be once the streams have skipped.
+  Collected inherited_;
+  Collected found_collected_;  // It is inherited once the streams skip.
+  uint64_t lost_by_peers_ = 0;
   Floor begun_;     // See HasYetToBegin. Empty: it has.
   NodeSet brings_;  // Whose payloads are on their way here, as they say.
   // When the question under way was first asked, and how long the last one took

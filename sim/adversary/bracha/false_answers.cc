@@ -87,7 +87,11 @@ void FalseAnswers::HandleCompare(NodeId liar, NodeId from,
   for (const auto& [key, entry] : other.entries()) {
     if (question.range.Contains(key)) AppendEntry(answer.entries, key, entry);
   }
-  Answer(liar, from, message, answer);
+  if (choice == 0) return Answer(liar, from, message, answer);
+  // It claims to have collected no tombstone, or every one.
+  transfer::Collected collected;
+  if (choice == 2) collected = {kTimestampsEnd, question.floor};
+  Answer(liar, from, message, std::pair(answer, collected));
 }
 
 template <typename Known>
