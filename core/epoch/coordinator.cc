@@ -149,16 +149,29 @@ void Coordinator::Change(const membership::ChangeRequest& request, Time now) {
   if (status.ok())
     status = membership::CheckSafeguards(
         cluster_.mode, request, {members_.voters, members_.voters, Up()});
-  if (!status.ok()) return Finish(status);
-  BeginBallots(std::move(next), ExcludedIf(request.is_sure), now);
+  const NodeSet excluded = ExcludedIf(request.is_sure);
+  if (status.ok()) return BeginBallots(std::move(next), excluded, now);
+  if (!IsAnyPaused() || has_former_signature_ || !HasQuorumWithout(NodeSet()))
+    return Finish(status);
+  // The seal of a killed command may be what keeps the members from getting in sync.
+  refusal_ = absl::Status(
+      status.code(),
+      absl::StrCat(
+          status.message(),
+          ". An earlier command had paused writes; they have resumed"));
+  BeginBallots(std::nullopt, NodeSet(), now);
+}
+
+bool Coordinator::HasQuorumWithout(NodeSet excluded) const {
+  return Up().size() >=
+         QuorumsOf(cluster_.mode, members_.voters, excluded).promises;
 }
 
 void Coordinator::Cancel(bool is_sure, Time now) {
   const NodeSet excluded =
       task_ == Task::kBallots ? excluded_ : ExcludedIf(is_sure);
   // Its own DRAIN would pause a cluster that it cannot resume.
-  if (Up().size() <
-      QuorumsOf(cluster_.mode, members_.voters, excluded).promises) {
+  if (!HasQuorumWithout(excluded)) {
     return Finish(absl::FailedPreconditionError(absl::StrCat(
         membership::NamesAre(Down()),
         " down, which leaves no quorum; start the nodes that are down")));
@@ -197,7 +210,7 @@ void Coordinator::EndAttempt(Time now) {
     return;
   }
   const bool has_resumed = attempt_->phase() == Attempt::Phase::kResumed;
-  if (has_resumed && !next_.has_value()) return Finish(absl::OkStatus());
+  if (has_resumed && !next_.has_value()) return Finish(refusal_);
   if (attempts_ < kAttemptsMax) {
     setback_ = attempt_->obstacle();
     retry_at_ = now + kRetryPause;
@@ -215,6 +228,7 @@ void Coordinator::EndAttempt(Time now) {
 void Coordinator::Finish(absl::Status result) {
   task_ = Task::kNone;
   result_ = std::move(result);
+  refusal_ = absl::OkStatus();
   attempt_.reset();
   setback_.clear();
 }
@@ -230,9 +244,7 @@ void Coordinator::Adopt(const Directive& last_switch) {
 
 void Coordinator::Tick(Time now) {
   if (task_ == Task::kSurvey) {
-    const bool has_quorum =
-        Up().size() >=
-        QuorumsOf(cluster_.mode, members_.voters, ExcludedIf(true)).promises;
+    const bool has_quorum = HasQuorumWithout(ExcludedIf(true));
     if ((WithData() == members_.voters && Disputed().empty()) ||
         now >= began_ + (has_quorum ? kSurveyTime : kSurveyTimeMax))
       Finish(absl::OkStatus());

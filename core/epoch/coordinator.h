@@ -46,7 +46,8 @@ class Coordinator {
   // Finds out which members are up. It pauses no write.
   void Survey(Time now);
   // Requires a survey, and an add, replace or remove that is possible in members(). It may
-  // complete another command's change instead, so the caller checks members() afterwards.
+  // complete another command's change instead, so the caller checks members() afterwards. If it
+  // refuses the change while writes are paused, it cancels first.
   void Change(const membership::ChangeRequest& request, Time now);
   // Requires a survey. Resumes writes, or completes a change that may have been decided.
   void Cancel(bool is_sure, Time now);
@@ -86,6 +87,7 @@ class Coordinator {
   NodeSet Disputed() const;
   NodeSet ExcludedIf(bool is_sure) const;
   absl::Status CheckFeasible(const Members& next, bool is_sure) const;
+  bool HasQuorumWithout(NodeSet excluded) const;
   void BeginBallots(std::optional<Members> next, NodeSet excluded, Time now);
   void BeginAttempt(Time now);
   void EndAttempt(Time now);
@@ -110,6 +112,7 @@ class Coordinator {
   std::optional<Attempt> attempt_;
   Time retry_at_ = kNever;
   absl::Status result_;
+  absl::Status refusal_;  // The result of the cancellation in progress.
   std::string setback_;
   std::vector<std::string> closing_keys_;
 };

@@ -31,12 +31,13 @@ struct TestMember final : Participant::Host {
   }
   void Step(const SealEpoch& seal) override { cluster.Step(node, seal); }
   const Replica& replica() const override { return cluster.replica(node); }
-  bool HasRoomForSnapshot() const override { return true; }
+  bool HasRoomForSnapshot() const override { return has_room; }
 
   testing::Cluster& cluster;
   int node;
   NameSigner signer;
   absl::Status disk;
+  bool has_room = true;
   DurableState saved;
   Participant participant;
 };
@@ -73,17 +74,21 @@ class ParticipantTest : public ::testing::Test {
   }
   // Leaves the nodes in the old epoch, with the SWITCH.
   void Remove(int node) {
+    const absl::Status status = TryToRemove(node, /*is_sure=*/true);
+    ASSERT_TRUE(status.ok()) << status;
+  }
+  absl::Status TryToRemove(int node, bool is_sure) {
     Coordinator command(
         {kTestCluster, cluster_.config(0).mode, kValueBytesMax, &admin_},
         TestFounders(kNodes), {}, {});
     for (command.Survey(cluster_.now()); command.is_busy();) Poll(command);
     command.Change({.verb = membership::Verb::kRemove,
                     .number = static_cast<uint32_t>(node + 1),
-                    .is_sure = true},
+                    .is_sure = is_sure},
                    cluster_.now());
     while (command.is_busy()) Poll(command);
-    ASSERT_TRUE(command.result().ok()) << command.result();
     Poll(command);
+    return command.result();
   }
   void SwapLogs() {
     for (int node = 0; node < kNodes; ++node) {
@@ -149,6 +154,20 @@ TEST_F(ParticipantTest, OnlyALaterResumeByTheOperatorLiftsASeal) {
   }
   EXPECT_TRUE(At(0).Obey(SignedDirective(3, Kind::kResume)).ok());
   EXPECT_FALSE(At(0).IsPaused() || At(0).seal().is_sealed);
+}
+
+// The seal of a killed command may itself keep a member from getting in sync.
+TEST_F(ParticipantTest, ARefusedChangeLeavesNoWritesPaused) {
+  for (const int node : {1, 2, 3})
+    Ask(node, {.directive = SignedDirective(1, Kind::kSeal)});
+  cluster_.Put(0, "k", "v");
+  members_[0].has_room = false;
+  EXPECT_TRUE(absl::IsFailedPrecondition(TryToRemove(4, /*is_sure=*/false)));
+  for (int node = 0; node < kNodes; ++node) EXPECT_FALSE(At(node).IsPaused());
+  cluster_.Run();
+  ExpectEverywhere("k", "v");
+  members_[0].has_room = true;
+  Remove(4);
 }
 
 TEST_F(ParticipantTest, AcceptsNoProposalBelowItsPromise) {
