@@ -70,10 +70,14 @@ bool IsOfMembers(Property property) {
          property == Property::kChangesEnd;
 }
 
+bool IsOfEpochs(Property property) {
+  return property == Property::kNoLoss || property == Property::kEpochGuards;
+}
+
 // The other checkers assume fixed members, and streams that begin at 1.
 bool IsCheckedAcrossEpochs(Property property) {
   using enum Property;
-  return IsOfMembers(property) || property == kNoLoss ||
+  return IsOfMembers(property) || IsOfEpochs(property) ||
          property == kAgreement || property == kConvergence ||
          property == kLiveness || property == kNoFalseConviction;
 }
@@ -179,9 +183,8 @@ absl::Status CheckClaim(Mode mode, Property property) {
   if (IsOfMembers(property) && FindClaim(row, property) == nullptr) {
     lacks = "does not support reconfiguration";
   }
-  if (property == Property::kNoLoss) lacks = "has no epochs";
-  if (HasEpochs(mode) &&
-      (IsOfMembers(property) || property == Property::kNoLoss))
+  if (IsOfEpochs(property)) lacks = "has no epochs";
+  if (HasEpochs(mode) && (IsOfMembers(property) || IsOfEpochs(property)))
     lacks = "has fixed members without --changes";
   if (row.clients != nullptr && IsOfKeys(property)) {
     lacks = "has no key-value clients";

@@ -128,6 +128,8 @@ absl::string_view PropertyName(Property property) {
       return "NotCensored";
     case Property::kNoLoss:
       return "NoLoss";
+    case Property::kEpochGuards:
+      return "EpochGuards";
     case Property::kTrueHistory:
       return "TrueHistory";
     case Property::kOneLogPerView:

@@ -78,7 +78,8 @@ enum class Property : uint8_t {
   kAuthorized = 64,
   kWithinQuota = 65,
   kNotCensored = 66,
-  kNoLoss = 67,  // checkers/epoch_history.h
+  kNoLoss = 67,       // checkers/epoch_history.h
+  kEpochGuards = 68,  // checkers/epoch_guards.h
 };
 
 inline constexpr Property kAllProperties[] = {Property::kAgreement,
@@ -135,7 +136,8 @@ inline constexpr Property kAllProperties[] = {Property::kAgreement,
                                               Property::kAuthorized,
                                               Property::kWithinQuota,
                                               Property::kNotCensored,
-                                              Property::kNoLoss};
+                                              Property::kNoLoss,
+                                              Property::kEpochGuards};
 
 // "Agreement", …: what `FAIL … property=` prints.
 absl::string_view PropertyName(Property property);

@@ -150,6 +150,9 @@ constexpr PropertyStatement kPropertyStatements[] = {
     {Property::kNoLoss,
      "across epochs, no delivered write is lost and no deleted key returns, "
      "except by a Byzantine member's writes"},
+    {Property::kEpochGuards,
+     "nodes and commands take a step of an epoch change only when its "
+     "specification allows it"},
     {Property::kConfigurationIsInLog,
      "a node counts quorums by the latest membership configuration in "
      "its log"},

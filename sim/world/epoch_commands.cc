@@ -28,9 +28,9 @@ struct EpochCommands::Process {
   std::map<NodeId, std::optional<NodeId>> signers;  // By address.
 };
 
-EpochCommands::EpochCommands(EpochWorld* world, EpochHosts* hosts,
-                             EpochHistory* history,
-                             std::function<void()> on_directive)
+EpochCommands::EpochCommands(
+    EpochWorld* world, EpochHosts* hosts, EpochHistory* history,
+    std::function<void(const epoch::Directive&)> on_directive)
     : world_(*world),
       run_(*world->run),
       hosts_(*hosts),
@@ -137,7 +137,7 @@ void EpochCommands::NoteSigned(Process& process,
         return world_.Strikes(Decision::kEpochCommand,
                               process.is_doomed ? 500 : loss_per_mille_, node);
       });
-  on_directive_();
+  on_directive_(directive);
 }
 
 void EpochCommands::Advance(Process& process) {

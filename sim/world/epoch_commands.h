@@ -30,7 +30,7 @@ class EpochCommands {
  public:
   // The pointers outlive it. It calls `on_directive` whenever a command signs one.
   EpochCommands(EpochWorld* world, EpochHosts* hosts, EpochHistory* history,
-                std::function<void()> on_directive);
+                std::function<void(const epoch::Directive&)> on_directive);
 
   // The command makes the next of the plan's first `requested` changes. If it finds them all done,
   // it is `members cancel`.
@@ -64,7 +64,7 @@ class EpochCommands {
   RunState& run_;
   EpochHosts& hosts_;
   EpochHistory& history_;
-  const std::function<void()> on_directive_;
+  const std::function<void(const epoch::Directive&)> on_directive_;
   const std::vector<Change> changes_;
   const NamedSigner admin_;
   FalseReports false_reports_;

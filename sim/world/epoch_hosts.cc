@@ -61,6 +61,7 @@ struct EpochHosts::Server final : epoch::Participant::Host {
     return absl::OkStatus();
   }
   void Step(const SealEpoch& seal) override {
+    hosts.CheckGuards(*this);
     nodes.StepWithoutCrash(node, seal);
     if (passed_on == participant->latest()) return;
     passed_on = participant->latest();
@@ -81,10 +82,12 @@ struct EpochHosts::Server final : epoch::Participant::Host {
   std::optional<epoch::Directive> passed_on;
 };
 
-EpochHosts::EpochHosts(EpochWorld* world, EpochHistory* history)
+EpochHosts::EpochHosts(EpochWorld* world, EpochHistory* history,
+                       EpochGuards* guards)
     : world_(*world),
       run_(*world->run),
       history_(*history),
+      guards_(*guards),
       relay_time_(world->OneOf(
           Decision::kEpochHardness,
           {kMillisecond, 30 * kMillisecond, kSecond, 3 * kSecond})),
@@ -206,7 +209,15 @@ bool EpochHosts::Open(NodeId node) {
   return may_start;
 }
 
+void EpochHosts::CheckGuards(const Server& server) {
+  const epoch::Participant& participant = *server.participant;
+  if (participant.IsJoining()) return;
+  guards_.NoteParticipant(run_.now(), server.node, participant.configuration(),
+                          participant.state());
+}
+
 void EpochHosts::NoteStart(NodeId node) {
+  if (Running(node) != nullptr) CheckGuards(*Running(node));
   if (IsPaused(node)) Running(node)->Step(Running(node)->participant->seal());
 }
 
@@ -227,6 +238,7 @@ bool EpochHosts::SwapLogs(Server& server, bool is_keeper) {
                                     return absl::OkStatus();
                                   });
     DISTDB_CHECK(status.ok(), "only the disk can fail");
+    guards_.NoteKeeper(run_.now(), server.node, participant.state().batch, log);
   }
   if (!participant.Enter().ok()) return false;
   world_.Narrate(
@@ -264,6 +276,10 @@ std::optional<std::string> EpochHosts::HandleQuery(NodeId node,
   absl::StatusOr<std::string> response =
       Running(node)->participant->HandleQuery(query);
   if (!response.ok()) return std::nullopt;
+  // With an excluded member, no vote recovery could end.
+  if (epoch::Decode<epoch::Response>(*response)->report.has_value() &&
+      Running(node)->participant->latest()->excluded.empty())
+    guards_.NoteReport(run_.now(), Running(node)->replica());
   return *std::move(response);
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/epoch/messages.h"
+#include "sim/checkers/epoch_guards.h"
 #include "sim/checkers/epoch_history.h"
 #include "sim/world/epoch_world.h"
 
@@ -22,8 +23,8 @@ std::string DirectivePhrase(const epoch::Directive& directive);
 
 class EpochHosts {
  public:
-  // Both outlive it.
-  EpochHosts(EpochWorld* world, EpochHistory* history);
+  // All outlive it.
+  EpochHosts(EpochWorld* world, EpochHistory* history, EpochGuards* guards);
   ~EpochHosts();
 
   // Of the machine that the configuration `since` brings.
@@ -61,6 +62,7 @@ class EpochHosts {
   Server* Running(NodeId node) const;  // Null if it is down or Byzantine.
   Config ConfigOf(const Server& server) const;
   bool Knows(const Server& server, const Server& peer) const;
+  void CheckGuards(const Server& server);
   void NoteDirective(NodeId node, const epoch::Directive& directive);
   void Switch(NodeId node);
   // Ends the process. Returns false, and does nothing, if the disk is full.
@@ -70,6 +72,7 @@ class EpochHosts {
   RunState& run_;
   Nodes& nodes_ = *world_.nodes;
   EpochHistory& history_;
+  EpochGuards& guards_;
   const Duration relay_time_;
   const Duration switch_time_;
   Members founders_;

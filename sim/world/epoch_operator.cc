@@ -14,13 +14,21 @@ EpochOperator::EpochOperator(EpochWorld world)
     : Checker({}, world.run->verdict, kInNothing),
       world_(std::move(world)),
       history_(&run_.plan, run_.verdict),
-      hosts_(&world_, &history_),
-      commands_(&world_, &hosts_, &history_, [this] { Disturb(); }),
+      guards_(&run_.plan, run_.verdict),
+      hosts_(&world_, &history_, &guards_),
+      commands_(&world_, &hosts_, &history_,
+                [this](const epoch::Directive& directive) {
+                  guards_.NoteSigned(
+                      run_.now(), directive,
+                      hosts_.MembersAt(directive.configuration).voters);
+                  Disturb();
+                }),
       rival_per_mille_(
           world_.OneOf<uint64_t>(Decision::kEpochHardness, {0, 30, 200})),
       fault_per_mille_(
           world_.OneOf<uint64_t>(Decision::kEpochHardness, {0, 100, 300})) {
   run_.audience.AddStateChecker(&history_);
+  run_.audience.AddStateChecker(&guards_);
   run_.audience.AddChecker(this);
   world_.After(0, kNobody, [this] { Look(); });
 }

@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "sim/checkers/checker.h"
+#include "sim/checkers/epoch_guards.h"
 #include "sim/checkers/epoch_history.h"
 #include "sim/world/epoch_commands.h"
 #include "sim/world/epoch_hosts.h"
@@ -52,6 +53,7 @@ class EpochOperator final : public Checker {
   EpochWorld world_;
   RunState& run_ = *world_.run;
   EpochHistory history_;
+  EpochGuards guards_;
   EpochHosts hosts_;
   EpochCommands commands_;
   const uint64_t rival_per_mille_;

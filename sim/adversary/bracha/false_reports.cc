@@ -84,18 +84,27 @@ FalseReports::Answer FalseReports::Respond(const std::string& key,
   response.key = key;
   response.last_switch = query.last_switch;
   response.promised = query.directive;
-  response.accepted =
-      tactic == kShowOld ? OldDirective(of_ballot) : std::nullopt;
+  response.accepted.reset();
+  // Preferably a proposal, which the command might complete.
+  for (int tries = 0; tactic == kShowOld && tries < 8; ++tries) {
+    response.accepted = OldDirective(of_ballot);
+    if (response.accepted.has_value() &&
+        response.accepted->kind == epoch::Directive::Kind::kPropose)
+      break;
+  }
   response.last_proposal = Seq(0);
   response.is_idle = response.has_data = response.has_disk_room = true;
   response.report.reset();
   response.keeps.reset();
   if (tactic != kNeverReport && query.directive.has_value()) {
     std::string report;
-    if (tactic == kInvent)
-      AppendEntry(report, kInventedKey,
-                  {.version = {kTimestampsEnd - 1, NodeId(0), Seq(1)},
-                   .value = kInventedValue});
+    if (tactic == kInvent) {
+      const Timestamp timestamp =
+          of_ballot.OneOf({kTimestampsEnd - 1, Timestamp(1)});
+      AppendEntry(
+          report, kInventedKey,
+          {.version = {timestamp, NodeId(0), Seq(1)}, .value = kInventedValue});
+    }
     response.report = {.total_bytes = report.size(), .bytes = report};
     response.keeps = query.directive->ballot;
   }
