@@ -55,9 +55,7 @@ Run ReadRun(const Store& store, const Floor& floor, const Range& range,
       run.last = *std::move(last);
       return run;
     }
-    // Keys from an earlier epoch have timestamp 0, which in `forgotten` means none.
-    if (!is_doubtful && forgotten > Timestamp(0) &&
-        (it->entry.deleted || range.HasExpired(it->entry)) &&
+    if (!is_doubtful && (it->entry.deleted || range.HasExpired(it->entry)) &&
         it->entry.version.timestamp <= forgotten) {
       last.emplace(key);
       ++run.left_out;

@@ -83,15 +83,14 @@ TEST(RangeTest, ARunLeavesOutABoundedNumberOfTombstones) {
   EXPECT_EQ(runs, 3);
 }
 
-// Or a new member whose clock is ahead would lack it, and its peers would take it for lost.
-TEST(RangeTest, AnExpiredKeyOfAnEarlierEpochIsSentAsATombstone) {
+// A keeper whose clock was ahead has dropped it without a tombstone, and the keepers must agree.
+TEST(RangeTest, AnExpiredKeyOfAnEarlierEpochIsLeftOut) {
   Store store;
   store.Restore("k", {.version = {Timestamp(0), NodeId(0), Seq(1), 0},
                       .value = "v",
                       .expires_at = 5});
-  const Range later{.time = 6};
-  EXPECT_EQ(ReadRun(store, kFloor, later, 1'000).keys, 1u);
-  EXPECT_EQ(ReadRun(store, kFloor, later, 1'000, Timestamp(1)).keys, 0u);
+  EXPECT_EQ(ReadRun(store, kFloor, Range{.time = 4}, 1'000).keys, 1u);
+  EXPECT_EQ(ReadRun(store, kFloor, Range{.time = 6}, 1'000).keys, 0u);
 }
 
 // Other versions of distdb have to read them.

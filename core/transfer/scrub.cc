@@ -77,6 +77,10 @@ void Scrub::KeepLastCopies(const Store& store, std::vector<Correction>& wrong) {
     const EntryPtr held = store.entries().Find(correction.key);
     bool discards = false;
     if (!correction.entry.has_value()) {
+      // A key from an earlier epoch leaves no tombstone where it has expired.
+      if (held->version.timestamp == Timestamp(0) &&
+          held->expires_at != kNoExpiry)
+        continue;
       const auto twin = std::ranges::find(restored_, held->version);
       discards = twin == restored_.end();
       if (!discards) restored_.erase(twin);

@@ -94,6 +94,17 @@ TEST_F(ScrubTest, ADeletedKeyThatOneHasForgottenIsNotWrong) {
   EXPECT_EQ(StoreOf(2).entries().Find(Key(20)), nullptr);
 }
 
+// The clocks of the others are ahead.
+TEST_F(ScrubTest, AKeyOfAnEarlierEpochThatHasExpiredElsewhereIsNotLost) {
+  const Version lowest{Timestamp(0), NodeId(0), Seq(1), 0};
+  StoreOf(2).Restore(
+      "expires", {.version = lowest, .value = "v", .expires_at = kExpiryMax});
+  StoreOf(2).Restore("stays", {.version = lowest, .value = "v"});
+  cluster_.Run();
+  EXPECT_EQ(cluster_.replica(2).scrub().lost_by_peers(), 1u);
+  EXPECT_EQ(cluster_.Get(2, "expires"), "v");
+}
+
 TEST_F(ScrubTest, WhatWritesChangeMeanwhileIsNotWrong) {
   for (int round = 0; round < 200; ++round) {
     cluster_.Put(round % 4, Key(round % kKeys), std::to_string(round));
