@@ -101,17 +101,11 @@ class Engine final : public Replicator {
   bool WantsEntries() const override {
     return snapshots_.WantsEntries() && renewal_.under_way == 0;
   }
-  void AppendEntries(Payload entries, bool last, Effects& effects) override {
-    snapshots_.AppendEntries(std::move(entries), last, effects,
-                             std::exchange(trailer_, {}));
-  }
-  void SetSnapshotTrailer(Payload trailer) override {
-    trailer_ = std::move(trailer);
-  }
-  void RequestSnapshot(Effects& effects) override {
-    snapshots_.Want();
-    MaybeBeginSnapshot(effects);
-  }
+
+  // snapshot.cc
+  void AppendEntries(Payload entries, bool last, Effects& effects) override;
+  void SetSnapshotTrailer(Payload trailer) override;
+  void RequestSnapshot(Effects& effects) override;
 
   // skip.cc
   bool MaySkip() const override { return config_.bracha.transfers; }

@@ -46,6 +46,20 @@ void Engine::MaybeBeginSnapshot(Effects& effects) {
   snapshots_.Begin(EncodeSnapshotHeader(header), effects);
 }
 
+void Engine::RequestSnapshot(Effects& effects) {
+  snapshots_.Want();
+  MaybeBeginSnapshot(effects);
+}
+
+void Engine::SetSnapshotTrailer(Payload trailer) {
+  trailer_ = std::move(trailer);
+}
+
+void Engine::AppendEntries(Payload entries, bool last, Effects& effects) {
+  snapshots_.AppendEntries(std::move(entries), last, effects,
+                           std::exchange(trailer_, {}));
+}
+
 void Engine::FinishSnapshotRecord(const Record& record, Effects& effects) {
   if (record.kind == RecordKind::kSnapshotBegin && !IsRenewing()) {
     NoteGeneration(record);

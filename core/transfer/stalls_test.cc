@@ -147,6 +147,19 @@ TEST_F(RestartInDoubtTest, AllKeysAreInDoubtAfterAnUpgrade) {
   EXPECT_TRUE(doubts().IsAbout("settled"));
 }
 
+// The peers then answer no check at its old floor.
+TEST_F(RestartInDoubtTest, ItCatchesUpWithPeersThatHaveMovedOnAndUpgraded) {
+  cluster_.Run();
+  WriteBeyondRetention(cluster_, 1, "later");
+  for (const int node : {0, 1, 2}) Reboot(cluster_, node, /*upgrades=*/true);
+  cluster_.DropWhere([](const InFlight& sent) {
+    return sent.to == 3 && sent.message.kind == MessageKind::kPayload;
+  });
+  cluster_.Run(300 * kSecond);
+  EXPECT_EQ(cluster_.Get(3, "changed"), "new");
+  EXPECT_EQ(cluster_.Get(3, "later"), "old");
+}
+
 TEST(RestartedPeerTest, ItAnswersForTheSameFloorsAsBefore) {
   testing::Cluster cluster(4, RetainLittle);
   for (const char* key : {"a", "b", "c"})
