@@ -220,6 +220,20 @@ TEST_F(AdmissionTest,
   }
 }
 
+// A second write of any node would bring the others close to the timeout.
+TEST_F(AdmissionTest, NoQueueGrowsWhereOneWriteOfEachNodeExceedsTheTarget) {
+  time_per_byte_ = 1'250;
+  OfferAtEachNode(20);
+  for (const size_t bytes : {30'000, 40'000, 50'000, 60'000}) {
+    for (Client& client : clients_) client.bytes = bytes;
+    const Duration one_write = static_cast<Duration>(bytes) * time_per_byte_;
+    Run(10 * kSecond);
+    Run(30 * kSecond);
+    EXPECT_LE(longest_in_flight_, (kNodes + 1) * one_write) << bytes;
+    EXPECT_GT(Sum(&Client::Tally::served), 29 * kSecond / one_write) << bytes;
+  }
+}
+
 TEST_F(AdmissionTest, AStallRefusesWhatWaitsAndLeavesLittleInFlight) {
   clients_ = {{.per_second = 60},
               {.per_second = 40, .sender = {.connection = 2}}};

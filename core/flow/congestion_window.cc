@@ -13,14 +13,22 @@ namespace {
 constexpr int kUnusedLatencies = 10;
 constexpr int kLateRoundsToShrink = 2;
 
+// A cluster is expected to commit at least so much in an election timeout, which is five targets.
+constexpr size_t kBytesPerTimeout = 256 * 1024;
+
 // Whether all nodes seem to be down to their smallest window, or to a single write.
 bool IsNearlyIdle(const CongestionWindow::Round& round) {
-  constexpr size_t kIdleBytesMax = 256 * 1024;
   const size_t least = std::max(CongestionWindow::kBytesMin, round.write_bytes);
   return round.own_bytes < 2 * least &&
          round.other_bytes <=
              std::min(static_cast<size_t>(round.members) * least,
-                      kIdleBytesMax);
+                      kBytesPerTimeout);
+}
+
+// Whether the round's bytes alone would take so long in the slowest cluster.
+bool MayBeQueue(const CongestionWindow::Round& round, Duration target) {
+  const auto bytes = static_cast<Duration>(round.own_bytes + round.other_bytes);
+  return round.latency <= bytes * (5 * target / Duration{kBytesPerTimeout});
 }
 
 }  // namespace
@@ -38,12 +46,14 @@ size_t CongestionWindow::Scaled(const Round& round, double factor_max) const {
 
 void CongestionWindow::NoteRound(const Round& round, Time now) {
   const Duration if_idle = std::max(target_, 2 * round.latency + target_ / 4);
-  if (!has_measured_ || if_idle < allowed_) {
+  const bool is_alone = round.other_bytes < kBytesMin;
+  const bool may_rise = is_alone || !MayBeQueue(round, target_);
+  if (if_idle < allowed_ || (!has_measured_ && may_rise)) {
     allowed_ = if_idle;
   } else if (late_rounds_ == kLateRoundsToShrink && round.latency > allowed_ &&
-             IsNearlyIdle(round)) {
-    // Even one write of each node may be a queue, which must not double.
-    allowed_ = round.other_bytes < kBytesMin ? if_idle : round.latency * 5 / 4;
+             may_rise && IsNearlyIdle(round)) {
+    // In a still slower cluster this is a queue too, which must not double.
+    allowed_ = is_alone ? if_idle : round.latency * 5 / 4;
   }
   has_measured_ = true;
   if (round.latency <= allowed_) {
