@@ -118,8 +118,10 @@ void Recovery::ForgetDeleted(Effects& effects) {
   const bool has_loss = scrub_.lost_by_peers() > 0;
   if (std::exchange(has_saved_loss_, has_loss) != has_loss)
     streams_.RequestSnapshot(effects);
-  const bool is_whole =
-      transfer_.SeeksNothing() && !recall_.IsUnderWay() && !recall_.HasSaid();
+  // A mere suspicion does not survive a restart, so the peers get no promise meanwhile.
+  const bool is_whole = transfer_.SeeksNothing() && !recall_.IsUnderWay() &&
+                        !recall_.HasSaid() &&
+                        (has_loss || !scrub_.distrusts_peers());
   horizon_.HandleTick(now_, clock_.applied(), is_whole, transfer_, streams_,
                       store_, effects);
 }

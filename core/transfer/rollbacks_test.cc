@@ -58,10 +58,10 @@ class RollbacksTest : public ::testing::Test {
     cluster_.Run();
     EXPECT_EQ(cluster_.Get(0, "last0"), "v");
   }
-  void DeleteSomeKeys() {
+  void DeleteSomeKeys(int node = 1) {
     for (const char* key : {"x", "y", "z"})
       cluster_.Call(
-          1, distdb::Write{{{.kind = MutationKind::kDelete, .key = key}}});
+          node, distdb::Write{{{.kind = MutationKind::kDelete, .key = key}}});
     cluster_.Run();
   }
   void RestartPeersFromSnapshots() {
@@ -72,6 +72,13 @@ class RollbacksTest : public ::testing::Test {
       cluster_.Restart(node);
     }
     cluster_.Run();
+  }
+  // The peers are still behind in the stream of the old keys, so they answer no scrub.
+  void DeleteElsewhereAndOvertake() {
+    DeleteSomeKeys(/*node=*/2);
+    cluster_.Crash(0);
+    Write(1, "newer", 2 * kOldKeys);
+    ResumeWithoutPayloads();
   }
   void ExpectOldKeys() {
     for (int i = 0; i < kOldKeys; ++i)
@@ -152,6 +159,22 @@ TEST_F(RollbacksTest, ASurvivorRemembersTheLossThroughItsNextAbsence) {
   cluster_.Crash(0);
   Write(1, "newer", 2 * kOldKeys);
   ResumeWithoutPayloads();
+  ExpectOldKeys();
+}
+
+TEST_F(RollbacksTest, ASurvivorThatCannotCompareLetsNoTombstoneBeCollected) {
+  cluster_.Crash(0);
+  Wipe({1, 2, 3});
+  // Less than a window is missing, so its log does not show the loss.
+  Write(1, "new", kOldKeys - 1);
+  cluster_.Restart(0);
+  DeleteElsewhereAndOvertake();
+  ExpectOldKeys();
+}
+
+TEST_F(RollbacksTest, NorDoesOneThatHasOnlySeenTheWatermarksFall) {
+  Wipe({1, 2, 3});
+  DeleteElsewhereAndOvertake();
   ExpectOldKeys();
 }
 
