@@ -141,14 +141,26 @@ void HttpPort::Reclaim() {
   using service::kStallTime;
   reclaim_timer_ = loop_.AddTimer(loop_.now() + kSecond, [this] { Reclaim(); });
   Http2Server& http2 = etcd_grpc_->server();
+  filled_since_ =
+      DoResponsesFillMemory() ? std::min(filled_since_, loop_.now()) : kNever;
+  // After that long, a client that reads slowly loses its response too.
+  const Duration patience =
+      filled_since_ <= loop_.now() - kStallTime ? 0 : kStallTime;
   if (const size_t bytes = BytesToReclaim(); bytes > 0)
-    http2.ResetStalled(http_->ResetStalled(bytes, kStallTime), kStallTime);
+    http2.ResetStalled(http_->ResetStalled(bytes, patience), patience);
   for (const DescriptorUse use :
        {DescriptorUse::kShortHttp, DescriptorUse::kLongHttp}) {
     http_->CloseStalled(use, descriptors_.TakeDemandFor(use), kStallTime);
   }
   http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2),
                      kStallTime);
+}
+
+bool HttpPort::DoResponsesFillMemory() const {
+  if (backend_.IsLoading() || UnsentBytes() <= UnsentBytesMax()) return false;
+  const size_t used = local_.memory().used();
+  const size_t scarce = backend_.MemoryMax() / 100 * kMemoryScarcePercent;
+  return used >= scarce && used < scarce + UnsentBytes();
 }
 
 size_t HttpPort::BytesToReclaim() const {

@@ -107,6 +107,8 @@ class HttpPort {
   size_t UnsentBytesMax() const { return backend_.MemoryMax() / 4; }
   // How much of the memory of unsent responses is needed for waiting reads, or soon for writes.
   size_t BytesToReclaim() const;
+  // Whether memory is scarce, and would not be without many unsent responses.
+  bool DoResponsesFillMemory() const;
   // The reporter's view, and what only this port knows.
   NodeView ViewForMetrics();
   EtcdStatus StatusForEtcd() const;
@@ -129,6 +131,7 @@ class HttpPort {
   DescriptorBudget& descriptors_;
   int listener_ = -1;  // Owned by http_.
   TimerId reclaim_timer_;
+  Time filled_since_ = kNever;
   std::unique_ptr<EtcdApi> etcd_;
   std::unique_ptr<EtcdGateway> etcd_json_;
   std::unique_ptr<EtcdGateway> etcd_json_http2_;
