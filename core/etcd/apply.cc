@@ -213,7 +213,7 @@ class Applier {
       return NoSuchKey();
     Outcome outcome = Load(import.restore, import.mod_revisions);
     if (std::holds_alternative<Answer::Done>(outcome))
-      store_.history()->GoOnFrom(store_.history()->now() + 1);
+      store_.GoOnFrom(store_.history()->now() + 1);
     return outcome;
   }
 
@@ -268,8 +268,7 @@ class Applier {
     if (store_.is_restoring() && !store_.restore_state().had_users)
       store_.MutableAuth().Clear();
     // Or a client could read what is removed at an earlier revision.
-    if (store_.is_restoring())
-      store_.history()->GoOnFrom(store_.history()->now() + 1);
+    if (store_.is_restoring()) store_.GoOnFrom(store_.history()->now() + 1);
   }
 
   Outcome FinishRestore(const RestoreStep& step) {
@@ -313,7 +312,7 @@ class Applier {
     // Before entry format 4, this stands in for Trim.
     if (restore.keys.empty() && restore.revision == store_.history()->now() + 1)
       store_.history()->SkipRevision();
-    store_.history()->GoOnFrom(restore.revision);
+    store_.GoOnFrom(restore.revision);
     for (const LeaseGrant& grant : restore.leases) {
       if (std::holds_alternative<LeaseAnswer>((*this)(grant)) &&
           rules_.own != nullptr && rules_.has_format4)

@@ -76,9 +76,9 @@ class Host {
   // Whether there is memory for another response of more than kSmallBytes.
   static constexpr size_t kSmallBytes = 32 * 1024;
   virtual bool HasRoom() const = 0;
-  // Whether the rest of a response that would otherwise fail may be held in memory. A client that
-  // has stalled gets none that others need.
-  virtual bool MayBuffer(size_t /*bytes*/, bool /*has_stalled*/) const {
+  // Whether a response may take so much more memory. Unless `only_spare`, it would otherwise fail,
+  // and may borrow what writes need.
+  virtual bool MayBuffer(size_t /*bytes*/, bool /*only_spare*/) const {
     return HasRoom();
   }
   // Whether writes need the memory or disk space of compacted history. Until then, a slow client

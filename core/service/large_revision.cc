@@ -1,7 +1,6 @@
 #include "core/service/large_revision.h"
 
 #include <cstdint>
-#include <functional>
 #include <utility>
 #include <vector>
 
@@ -22,7 +21,7 @@ absl::Status EventsWereCompacted() {
 
 LargeRevision::LargeRevision(Host* host, StreamId stream, CreateWatch watch,
                              uint64_t first, uint64_t end,
-                             std::function<void()> last_chance)
+                             KeyHistory::LastChance last_chance)
     : host_(*host),
       stream_(stream),
       watch_(std::move(watch)),
@@ -47,14 +46,9 @@ absl::Status LargeRevision::CheckPin() {
   return absl::OkStatus();
 }
 
-void LargeRevision::Hurry() {
-  is_last_chance_ = true;
-  pace_.Hurry();
-}
-
 absl::Status LargeRevision::Advance(size_t slice_bytes) {
   DISTDB_CHECK(!is_done(), "a response ends once");
-  const KeyHistory* const history = host_.store().history();
+  const KeyHistory* const history = pace_.store().history();
   if (history == nullptr || revision_ < history->intact())
     return EventsWereCompacted();
   const uint64_t base = history->FirstOf(revision_);
@@ -66,7 +60,7 @@ absl::Status LargeRevision::Advance(size_t slice_bytes) {
 }
 
 void LargeRevision::Measure(uint64_t base, size_t slice_bytes) {
-  const Store& store = host_.store();
+  const Store& store = pace_.store();
   for (size_t work = 0; next_ < end_; ++next_, work += kChangeStepBytes) {
     if (work >= slice_bytes) return;
     const KeyHistory::Change& change = store.history()->At(base + next_);
@@ -79,7 +73,7 @@ void LargeRevision::Measure(uint64_t base, size_t slice_bytes) {
 }
 
 absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
-  const Store& store = host_.store();
+  const Store& store = pace_.store();
   std::vector<const KeyHistory::Change*> changes;
   std::vector<Value> stored;
   size_t bytes = 0;
@@ -101,8 +95,8 @@ absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
   // Only a state transfer that has replaced a corrupted store makes the passes differ.
   if (bytes > bytes_left_ || (next == end_ && bytes < bytes_left_))
     return EventsWereCompacted();
-  has_prefetched_ =
-      !has_prefetched_ && !is_last_chance_ && host_.Prefetch(stream_, stored);
+  has_prefetched_ = !has_prefetched_ && !pace_.is_last_chance() &&
+                    host_.Prefetch(stream_, stored);
   if (has_prefetched_) return absl::OkStatus();
 
   WatchUpdate update{.id = watch_.id};

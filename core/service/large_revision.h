@@ -4,14 +4,13 @@
 // It takes two passes, as a large range does (scans.h). The first adds up the size, which gRPC
 // sends ahead of a message. The second sends the parts of that message, or fragments.
 //
-// If it cannot keep its revision, it is completed in memory (pace.h).
+// pace.h says what happens if its revision is compacted or discarded meanwhile.
 
 #ifndef DISTDB_CORE_SERVICE_LARGE_REVISION_H_
 #define DISTDB_CORE_SERVICE_LARGE_REVISION_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 
 #include "absl/status/status.h"
@@ -27,7 +26,7 @@ class LargeRevision {
   // `host` outlives it. The changes from `first` to before `end` are of one revision, and the
   // first is an event of the watch. See KeyHistory::Pin for `last_chance`.
   LargeRevision(Host* host, StreamId stream, CreateWatch watch, uint64_t first,
-                uint64_t end, std::function<void()> last_chance);
+                uint64_t end, KeyHistory::LastChance last_chance);
 
   // Works for about `slice_bytes`. After an error, the response cannot be completed.
   absl::Status Advance(size_t slice_bytes);
@@ -35,8 +34,8 @@ class LargeRevision {
   // To be called regularly. Fails as Pace::Check does, or if its client has stalled while writes
   // need the space of its compacted revision.
   absl::Status CheckPin();
-  // For `last_chance`: from now on it waits neither for its client nor for a prefetch.
-  void Hurry();
+  // For `last_chance`. After false it waits neither for its client nor for a prefetch.
+  bool Keep(const KeyHistory::Remnant& remnant) { return pace_.Keep(remnant); }
   bool Hurries() const { return pace_.Hurries(bytes_left_); }
 
   const CreateWatch& watch() const { return watch_; }
@@ -60,7 +59,6 @@ class LargeRevision {
   size_t bytes_left_ = 0;  // Host::EventBytes.
   bool is_measured_ = false;
   bool has_prefetched_ = false;  // The values of the next part.
-  bool is_last_chance_ = false;
   Pace pace_;
 };
 

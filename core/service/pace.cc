@@ -11,27 +11,36 @@
 namespace distdb::service {
 
 bool Pace::HasStalled() const {
-  if (hurries_) return had_stalled_;
   return host_->Unread(stream_) > 0 && host_->Now() >= served_at_ + kStallTime;
 }
 
-void Pace::SetHurries(bool hurries) {
-  had_stalled_ = HasStalled();
-  hurries_ = hurries;
+bool Pace::Keep(const KeyHistory::Remnant& remnant) {
+  if (remnant.extra_bytes == 0 ||
+      host_->MayBuffer(remnant.extra_bytes, /*only_spare=*/HasStalled())) {
+    remnant_ = remnant.store;
+    return true;
+  }
+  is_last_chance_ = hurries_ = true;
+  may_borrow_ = !HasStalled();
+  return false;
 }
 
 bool Pace::Check(Revision oldest, size_t pinned_bytes_max, size_t bytes_left) {
-  const KeyHistory* const history = host_->store().history();
-  if (history != nullptr && oldest >= history->compacted()) return true;
+  const KeyHistory* const history = store().history();
+  if (remnant_ == nullptr && history != nullptr &&
+      oldest >= history->compacted())
+    return true;
   const Time now = host_->Now();
   pinned_until_ = std::min(pinned_until_,
                            now + Lowered(Knob::kScanPinNanoseconds, kPinTime));
   const bool is_late = now >= pinned_until_;
   if (history == nullptr || oldest < history->intact()) return !is_late;
-  const bool is_costly = (is_late && host_->IsShortOfSpace()) ||
+  const bool is_needed = is_late && host_->IsShortOfSpace();
+  const bool is_costly = remnant_ != nullptr ||
                          history->CompactedBytesFrom(oldest) > pinned_bytes_max;
-  SetHurries(is_costly && pinned_bytes_max != SIZE_MAX);
-  return !is_costly || !is_late || Hurries(bytes_left);
+  hurries_ = (is_needed || is_costly) && pinned_bytes_max != SIZE_MAX;
+  return Hurries(bytes_left) ||
+         !(is_needed || (is_late && is_costly && HasStalled()));
 }
 
 }  // namespace distdb::service

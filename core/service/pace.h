@@ -1,13 +1,18 @@
 // Pace: whether a streamed response waits for its client, is completed in memory, or fails.
 //
-// It waits, and pins its revision, until the pin becomes too costly: the pin holds too much
-// compacted history, or has lasted for kPinTime while the host is short of space. Then the response
-// hurries, which means that it no longer waits. It fails only if the host cannot buffer its rest.
+// It waits, and pins its revision. If FLUSHALL, a restore or a state transfer discards that, all
+// responses go on from one remnant of the old store. A pin is costly if it holds a remnant or much
+// compacted history. The response then hurries, which means that it no longer waits, provided that
+// its rest fits into spare memory.
+//
+// It fails only if it cannot hurry kPinTime after it has lost its revision, and either the host is
+// short of space, or its pin is costly and its client has stalled.
 
 #ifndef DISTDB_CORE_SERVICE_PACE_H_
 #define DISTDB_CORE_SERVICE_PACE_H_
 
 #include <cstddef>
+#include <memory>
 
 #include "core/service/host.h"
 #include "core/types.h"
@@ -22,28 +27,35 @@ class Pace {
   Pace(const Host* host, StreamId stream)
       : host_(host), stream_(stream), served_at_(host->Now()) {}
 
+  // What the response is read from.
+  const Store& store() const {
+    return remnant_ == nullptr ? host_->store() : *remnant_;
+  }
   void NoteServed() { served_at_ = host_->Now(); }
-  // See stall.h. While it hurries, this tells how the client was reading before.
+  // See stall.h.
   bool HasStalled() const;
 
   // To be called regularly, with the oldest revision that the response reads. False: it must fail.
   // If `pinned_bytes_max` is SIZE_MAX, it fails instead of hurrying.
   bool Check(Revision oldest, size_t pinned_bytes_max, size_t bytes_left);
-  // For a revision that is about to be discarded.
-  void Hurry() { SetHurries(true); }
+  // The revision is about to be discarded. False: there is no memory for the remnant, so the
+  // response must be completed now.
+  bool Keep(const KeyHistory::Remnant& remnant);
   bool Hurries(size_t bytes_left) const {
-    return hurries_ && host_->MayBuffer(bytes_left, had_stalled_);
+    return hurries_ &&
+           host_->MayBuffer(bytes_left, /*only_spare=*/!may_borrow_);
   }
+  bool is_last_chance() const { return is_last_chance_; }
 
  private:
-  void SetHurries(bool hurries);
-
   const Host* host_;
   StreamId stream_;
   Time served_at_;
   Time pinned_until_ = kNever;
+  std::shared_ptr<const Store> remnant_;
+  bool is_last_chance_ = false;
   bool hurries_ = false;
-  bool had_stalled_ = false;
+  bool may_borrow_ = false;  // Memory that writes need.
 };
 
 }  // namespace distdb::service

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -122,7 +123,7 @@ void Scans::AddRange(Scan& scan, etcd::DeferredRange range) {
   if (!etcd::IsInKeyOrder(range)) sorted.emplace(range, SortedBytesMax());
   const etcd::RangeCursor cursor(
       scan.phase == Phase::kMeasuring ? FirstPassOf(range) : etcd::Range(range),
-      host_.store());
+      scan.pace.store());
   scan.oldest = std::min(scan.oldest, cursor.revision());
   scan.ranges.push_back({.range = std::move(range),
                          .cursor = cursor,
@@ -131,19 +132,18 @@ void Scans::AddRange(Scan& scan, etcd::DeferredRange range) {
 }
 
 void Scans::Pin(Scan& scan, Revision oldest) {
-  const KeyHistory& history = *host_.store().history();
-  scan.pin = scan.pinned_bytes_max == SIZE_MAX
-                 ? history.Pin(oldest)
-                 : history.Pin(oldest, SIZE_MAX, [this, stream = scan.stream] {
-                     CompleteAtOnce(stream);
-                   });
+  const KeyHistory& history = *scan.pace.store().history();
+  scan.pin =
+      scan.pinned_bytes_max == SIZE_MAX
+          ? history.Pin(oldest)
+          : history.Pin(oldest, SIZE_MAX,
+                        std::bind_front(&Scans::Rescue, this, scan.stream));
 }
 
-void Scans::CompleteAtOnce(StreamId stream) {
+void Scans::Rescue(StreamId stream, const KeyHistory::Remnant& remnant) {
   if (!scans_.contains(stream)) return;
   Scan& scan = scans_.at(stream);
-  scan.is_last_chance = true;
-  scan.pace.Hurry();
+  if (scan.pace.Keep(remnant)) return;
   queued_.erase(stream);
   while (!IsLarge(scan) || scan.pace.Hurries(scan.next.bytes_after)) {
     size_t budget = slice_bytes_;
@@ -198,7 +198,7 @@ void Scans::Tick() {
 }
 
 bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
-  const KeyHistory* const history = host_.store().history();
+  const KeyHistory* const history = scan.pace.store().history();
   scan.pace.NoteServed();
   absl::Status status;
   if (history == nullptr || scan.oldest < history->intact() ||
@@ -213,7 +213,7 @@ bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
     status = Compare(scan, budget);
   } else if (!MayGoOnSorting(stream, scan)) {
     // Scans that waited with half of their keys could block each other for ever.
-    RestartSort(scan.current());
+    RestartSort(scan);
     scan.held.clear();
     scan.is_holding = false;
     queued_.insert(stream);
@@ -235,7 +235,7 @@ bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
 absl::Status Scans::Compare(Scan& scan, size_t& budget) {
   ValueReader reader;
   const std::optional<bool> succeeds =
-      scan.comparison->Next(host_.store(), budget, reader);
+      scan.comparison->Next(scan.pace.store(), budget, reader);
   if (!succeeds.has_value()) return reader.status();
   auto ranges =
       RangesOfBranch(*scan.txn, *succeeds, scan.compacted, scan.revision);
@@ -277,15 +277,17 @@ size_t Scans::SortedBytesMax() const {
 
 bool Scans::MayGoOnSorting(StreamId stream, const Scan& scan) const {
   const size_t own = SortedBytes(scan);
-  if (own <= slice_bytes_ || stream == admitted_ || scan.is_last_chance)
+  if (own <= slice_bytes_ || stream == admitted_ || scan.pace.is_last_chance())
     return true;
   const bool overtakes = !queued_.empty() && *queued_.begin() < stream;
   return !overtakes && AllSortedBytes() - own <= SortedBytesMax();
 }
 
-void Scans::RestartSort(RangeScan& scan) const {
-  scan.sorted.emplace(scan.range, SortedBytesMax());
-  scan.cursor = etcd::RangeCursor(FirstPassOf(scan.range), host_.store());
+void Scans::RestartSort(Scan& scan) const {
+  RangeScan& current = scan.current();
+  current.sorted.emplace(current.range, SortedBytesMax());
+  current.cursor =
+      etcd::RangeCursor(FirstPassOf(current.range), scan.pace.store());
 }
 
 void Scans::AdmitQueued() {
@@ -339,19 +341,19 @@ std::optional<std::vector<etcd::KeyValueView>> Scans::NextSlice(
   scan.held.clear();
   RangeScan& current = scan.current();
   if (scan.phase == Phase::kSending && current.sorted.has_value()) {
-    kvs = NextSorted(current, budget);
+    kvs = NextSorted(current, scan.pace.store(), budget);
   } else if (current.range.target == etcd::SortTarget::kValue &&
              current.sorted->is_full()) {
     // Each of these values may be compared with about so many others on the disk.
     constexpr size_t kComparisons = 16;
     size_t share = 1 + std::exchange(budget, 0) / kComparisons;
-    kvs = current.cursor.Next(host_.store(), share, current.range.overlay);
+    kvs = current.cursor.Next(scan.pace.store(), share, current.range.overlay);
   } else {
-    kvs = current.cursor.Next(host_.store(), budget, current.range.overlay);
+    kvs = current.cursor.Next(scan.pace.store(), budget, current.range.overlay);
   }
   const bool is_first_pass =
       scan.phase == Phase::kMeasuring || scan.phase == Phase::kSorting;
-  if (scan.is_last_chance ||
+  if (scan.pace.is_last_chance() ||
       !host_.Prefetch(stream,
                       StoredValuesOf(is_first_pass ? FirstPassOf(current.range)
                                                    : etcd::Range(current.range),
@@ -364,7 +366,7 @@ std::optional<std::vector<etcd::KeyValueView>> Scans::NextSlice(
 }
 
 absl::Status Scans::Measure(StreamId stream, Scan& scan, size_t& budget) {
-  const Store& store = host_.store();
+  const Store& store = scan.pace.store();
   RangeScan& current = scan.current();
   auto& [range, cursor, sorted, totals] = current;
   const auto kvs = NextSlice(stream, scan, budget);
@@ -387,7 +389,7 @@ absl::Status Scans::Measure(StreamId stream, Scan& scan, size_t& budget) {
                      : etcd::Count(range.keys, cursor.revision(), store);
   cursor = etcd::RangeCursor(range, store);
   // Only one range at a time holds its keys, so it is sorted again when its turn comes.
-  if (sorted.has_value() && scan.ranges.size() > 1) RestartSort(current);
+  if (sorted.has_value() && scan.ranges.size() > 1) RestartSort(scan);
   if (++scan.next.range < scan.ranges.size()) return absl::OkStatus();
   if (scan.next.outline != nullptr) CompleteOutline(scan);
   if (!scan.ranges.empty()) BeginSending(scan, 0);
@@ -442,15 +444,16 @@ void Scans::BeginSending(Scan& scan, size_t range) {
 }
 
 std::vector<etcd::KeyValueView> Scans::NextSorted(RangeScan& scan,
+                                                  const Store& store,
                                                   size_t& budget) {
   std::vector<etcd::KeyValueView> kvs;
   while (budget > 0 && !scan.sorted->empty()) {
     etcd::RangeCursor one({.keys = {scan.sorted->TakeFirst(), ""},
                            .revision = scan.range.revision,
                            .keys_only = scan.range.keys_only},
-                          host_.store());
+                          store);
     for (const etcd::KeyValueView& kv :
-         one.Next(host_.store(), budget, scan.range.overlay))
+         one.Next(store, budget, scan.range.overlay))
       kvs.push_back(kv);
   }
   return kvs;

@@ -13,8 +13,7 @@
 // when FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC
 // message by then sees that message cut off.
 //
-// The response to a transaction or a write stops waiting for its client in all these cases
-// (pace.h). It fails only if the host cannot buffer the rest of it.
+// The response to a transaction or a write survives all these cases, as pace.h describes.
 
 #ifndef DISTDB_CORE_SERVICE_SCANS_H_
 #define DISTDB_CORE_SERVICE_SCANS_H_
@@ -114,7 +113,6 @@ class Scans {
     std::shared_ptr<const void> pin;
     // If the pin itself has no limit: beyond so many compacted bytes, the scan hurries.
     size_t pinned_bytes_max = SIZE_MAX;
-    bool is_last_chance = false;  // See CompleteAtOnce.
     // Of the store when it started.
     Revision revision = 0;
     Revision compacted = 0;
@@ -128,8 +126,8 @@ class Scans {
   Scan& Start(StreamId stream, Phase phase, Revision revision);
   void AddRange(Scan& scan, etcd::DeferredRange range);
   void Pin(Scan& scan, Revision oldest);
-  // Its revision is about to be discarded, so it waits for no client, prefetch or other sort.
-  void CompleteAtOnce(StreamId stream);
+  // Its revision is about to be discarded. Unless it can keep the remnant, it completes at once.
+  void Rescue(StreamId stream, const KeyHistory::Remnant& remnant);
   bool Waits(StreamId stream) const;
   // These take one slice. The last two return whether the scan is complete.
   absl::Status Compare(Scan& scan, size_t& budget);
@@ -142,10 +140,12 @@ class Scans {
                                                            Scan& scan,
                                                            size_t& budget);
   absl::Status AddSorted(RangeScan& scan, const etcd::KeyValueView& kv) const;
-  void RestartSort(RangeScan& scan) const;
+  void RestartSort(Scan& scan) const;
   static void CompleteOutline(Scan& scan);
   static void BeginSending(Scan& scan, size_t range);
-  std::vector<etcd::KeyValueView> NextSorted(RangeScan& scan, size_t& budget);
+  static std::vector<etcd::KeyValueView> NextSorted(RangeScan& scan,
+                                                    const Store& store,
+                                                    size_t& budget);
   size_t WireBytes(const RangeScan& scan, etcd::KeyValueView kv) const;
   static size_t SortedBytes(const Scan& scan);
   // As far as it has been measured. A small one is a scan only because its values were not cached.

@@ -239,7 +239,7 @@ TEST_F(ScansTest, AWriteWhoseResponseIsLostIsNotReportedAsRefused) {
   service_.Handle(kStream, {}, etcd::DeleteRange{{"k", "l"}, true});
   for (const auto& command : service_.TakeCommands()) Commit(command);
   may_buffer_ = false;
-  store_.Clear(NextVersion());
+  store_.TakeKeys();
   Pass();
   EXPECT_TRUE(absl::IsDeadlineExceeded(errors_[kStream]));
   EXPECT_EQ(errors_[kStream].message().find("retry"), std::string::npos);
@@ -374,7 +374,7 @@ TEST_F(ScansTest, FlushAllFailsAListAndNeverShortensIt) {
 TEST_F(ScansTest, APausedTxnOrDeleteOutlivesItsRevisionIfItFitsInMemory) {
   const std::function<void()> losses[] = {
       [this] { store_.Clear(NextVersion()); }, [this] { store_.TakeKeys(); },
-      [this] { store_.history()->GoOnFrom(service_.revision() + 10); },
+      [this] { store_.GoOnFrom(service_.revision() + 10); },
       [this] { CompactAll(); }};
   for (const auto& lose_revision : losses) {
     for (const bool fits : {true, false}) {
@@ -398,14 +398,49 @@ TEST_F(ScansTest, APausedTxnOrDeleteOutlivesItsRevisionIfItFitsInMemory) {
   }
 }
 
+TEST_F(ScansTest, ResponsesThatDoNotFitInMemoryShareTheDiscardedStore) {
+  const std::function<void()> losses[] = {
+      [this] { store_.Clear(NextVersion()); }, [this] { store_.TakeKeys(); },
+      [this] { store_.GoOnFrom(service_.revision() + 10); }};
+  const etcd::Range sorted{.keys = {"k", "l"},
+                           .target = etcd::SortTarget::kValue};
+  const Transact txn{{.success = {{etcd::Range{{"k", "l"}}}, {sorted}}}};
+  has_spare_memory_ = false;
+  for (const auto& lose_revision : losses) {
+    // In each phase of the scan.
+    for (int ticks = 0; ticks < 60; ticks += 7) {
+      PutAll('a');
+      const std::string expected = Join(Ask(txn));
+      const StreamId stream = ++last_stream_;
+      service_.Handle(stream, {}, txn);
+      for (const auto& command : service_.TakeCommands()) Commit(command);
+      for (int i = 0; i < ticks; ++i) service_.Tick();
+      slow_ = {stream};
+      Do(etcd::DeleteRange{{"k1", "k2"}});
+      Do(etcd::Put{"k5", "later"});
+      const size_t sent = responses_[stream].size();
+      lose_revision();
+      PutAll('b');
+      CompactAll();
+      Pass(kSecond);
+      EXPECT_EQ(responses_[stream].size(), sent);
+      slow_.clear();
+      Pass();
+      ASSERT_TRUE(IsComplete(stream)) << errors_[stream];
+      EXPECT_TRUE(Join(stream) == expected) << ticks;
+      responses_.clear();
+    }
+  }
+}
+
 TEST_F(ScansTest, OnlyAClientThatReadsMayHaveItsResponseInScarceMemory) {
   const Transact txn{{.success = {{etcd::Range{{"k", "l"}}}}}};
   slow_ = {last_stream_ + 1, last_stream_ + 2};
   const StreamId stalled = Ask(txn);
   Pass(kStallTime);
   const StreamId reading = Ask(txn);
-  may_buffer_stalled_ = false;
-  store_.Clear(NextVersion());
+  has_spare_memory_ = false;
+  store_.TakeKeys();
   slow_.clear();
   Pass(kSecond);
   EXPECT_TRUE(IsComplete(reading));
@@ -419,6 +454,8 @@ TEST_F(ScansTest, ATxnThatQueuesToSortOutlivesFlushAll) {
                                 .target = etcd::SortTarget::kValue}}}}});
   ASSERT_FALSE(IsComplete(stream));
   store_.Clear(NextVersion());
+  Pass(kStallTime);
+  Pass(kSecond);
   EXPECT_TRUE(IsComplete(stream));
 }
 

@@ -44,8 +44,8 @@ class TestNode : public Host {
     return slow_.contains(stream) ? SIZE_MAX : 0;
   }
   bool HasRoom() const override { return has_room_; }
-  bool MayBuffer(size_t /*bytes*/, bool has_stalled) const override {
-    return may_buffer_ && (may_buffer_stalled_ || !has_stalled);
+  bool MayBuffer(size_t /*bytes*/, bool only_spare) const override {
+    return may_buffer_ && (has_spare_memory_ || !only_spare);
   }
   bool IsShortOfSpace() const override { return is_short_of_space_; }
 
@@ -102,7 +102,7 @@ class TestNode : public Host {
   bool has_leader_ = true;
   bool has_room_ = true;
   bool may_buffer_ = true;
-  bool may_buffer_stalled_ = true;
+  bool has_spare_memory_ = true;
   bool is_short_of_space_ = false;
   std::set<StreamId> slow_;
   std::map<StreamId, std::vector<Response>> responses_;

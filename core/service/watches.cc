@@ -466,8 +466,9 @@ void Watches::ServeLarge(StreamId stream) {
     host_.Respond(stream, std::move(response));
 }
 
-void Watches::CompleteLarge(StreamId stream) {
-  if (large_.contains(stream)) large_.at(stream).events.Hurry();
+void Watches::RescueLarge(StreamId stream, const KeyHistory::Remnant& remnant) {
+  if (!large_.contains(stream) || large_.at(stream).events.Keep(remnant))
+    return;
   while (large_.contains(stream) && large_.at(stream).events.Hurries())
     ServeLarge(stream);
 }
@@ -518,7 +519,7 @@ size_t Watches::CatchUp(Handle handle) {
         watch.stream,
         Large{{&host_, watch.stream, std::move(request), first,
                slice.changes.back() + 1,
-               [this, stream = watch.stream] { CompleteLarge(stream); }}});
+               std::bind_front(&Watches::RescueLarge, this, watch.stream)}});
     watch.sent_at = host_.Now();
     grace_ends_at_ = std::min(grace_ends_at_, host_.Now() + kGracePeriod);
   } else if (!slice.changes.empty()) {

@@ -169,7 +169,7 @@ class Watches {
   void ServeBacklog(StreamId stream, size_t& budget);
   void ServeLarge(StreamId stream);
   // The stream's large revision is about to be discarded.
-  void CompleteLarge(StreamId stream);
+  void RescueLarge(StreamId stream, const KeyHistory::Remnant& remnant);
   // For its client, or for memory.
   bool Waits(StreamId stream) const;
   void Fail(StreamId stream, absl::Status why);

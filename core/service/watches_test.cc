@@ -550,7 +550,7 @@ TEST_F(LargeRevisionTest, AClientThatBarelyReadsHoldsScarceSpaceOnlyForAWhile) {
 TEST_F(LargeRevisionTest, AnOpenResponseOutlivesItsRevisionIfItFitsInMemory) {
   const std::function<void()> losses[] = {
       [this] { store_.Clear(NextVersion()); }, [this] { store_.TakeKeys(); },
-      [this] { store_.history()->GoOnFrom(service_.revision() + 10); }};
+      [this] { store_.GoOnFrom(service_.revision() + 10); }};
   StreamId stream = 0;
   for (const auto& lose_revision : losses) {
     for (const bool fits : {true, false}) {
@@ -561,6 +561,7 @@ TEST_F(LargeRevisionTest, AnOpenResponseOutlivesItsRevisionIfItFitsInMemory) {
       Put("other", "v");
       may_buffer_ = fits;
       lose_revision();
+      for (int i = 0; i < 3; ++i) Pass(Pace::kPinTime);
       if (fits) {
         EXPECT_THAT(Joined(stream), ElementsAre(Keys(0, 100)));
       } else {

@@ -88,9 +88,8 @@ int64_t KeyHistory::GrowthSince(Revision revision, absl::string_view start,
                        });
 }
 
-std::shared_ptr<const void> KeyHistory::Pin(
-    Revision revision, size_t bytes_max,
-    std::function<void()> last_chance) const {
+std::shared_ptr<const void> KeyHistory::Pin(Revision revision, size_t bytes_max,
+                                            LastChance last_chance) const {
   if (pins_ == nullptr)
     pins_ = std::make_shared<std::multimap<Revision, Reader>>();
   const auto pin =
@@ -98,14 +97,29 @@ std::shared_ptr<const void> KeyHistory::Pin(
   return {nullptr, [pins = pins_, pin](const void*) { pins->erase(pin); }};
 }
 
-void KeyHistory::WarnReaders() const {
-  if (pins_ == nullptr) return;
-  std::vector<std::function<void()>> calls;
+Revision KeyHistory::WarnReaders(const Remnant& remnant) const {
+  Revision oldest = now_;
+  if (pins_ == nullptr) return oldest;
+  std::vector<LastChance> calls;
   for (auto& [revision, reader] : *pins_) {
-    if (reader.last_chance != nullptr)
-      calls.push_back(std::exchange(reader.last_chance, nullptr));
+    if (reader.last_chance == nullptr) continue;
+    oldest = std::min(oldest, revision);
+    calls.push_back(std::exchange(reader.last_chance, nullptr));
   }
-  for (const auto& call : calls) call();
+  for (const LastChance& call : calls) call(remnant);
+  return oldest;
+}
+
+KeyHistory KeyHistory::CopyFrom(Revision revision) const {
+  revision = std::max(revision, intact_);
+  KeyHistory copy;
+  for (uint64_t number = FirstOf(revision); number != end(); ++number) {
+    const Change& change = At(number);
+    change.CheckValue();
+    copy.Restore(change.revision, change.key, change.deletes, change.before);
+  }
+  copy.RestoreRevisions(now_, revision);
+  return copy;
 }
 
 // A batch may have many short writes, and each may copy a large value. A compaction among them ends
@@ -199,7 +213,6 @@ void KeyHistory::Delete(absl::string_view key, Version before) {
 }
 
 void KeyHistory::Clear() {
-  WarnReaders();
   // Whoever has heard of all up to now lacks the next one, which nobody can tell.
   now_ += is_open_ ? 1 : 2;
   CompactAll();
@@ -209,7 +222,6 @@ void KeyHistory::Clear() {
 
 void KeyHistory::GoOnFrom(Revision revision) {
   if (revision <= now_) return;
-  WarnReaders();
   now_ = revision;
   CompactAll();
   intact_ = now_;

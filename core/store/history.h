@@ -45,6 +45,8 @@
 
 namespace distdb {
 
+class Store;
+
 class KeyHistory {
  public:
   // What a key was.
@@ -191,14 +193,25 @@ class KeyHistory {
     return !changes_.empty() && changes_.front().revision < FirstNeeded();
   }
 
+  // What a reader may keep when its revision is discarded.
+  struct Remnant {
+    // The keys and the pinned history. It is filled after all readers have been warned.
+    std::shared_ptr<const Store> store;
+    // About the memory that keeping it adds to the present use.
+    size_t extra_bytes = 0;
+  };
+  using LastChance = std::function<void(const Remnant&)>;
+
   // While the result lives, a compaction does not free what a read at `revision` needs. This is
-  // local, and holds at most `bytes_max`. Clear and GoOnFrom ignore it: see intact(). But they
-  // first call `last_chance`, which may still read the store, and may drop pins.
-  std::shared_ptr<const void> Pin(
-      Revision revision, size_t bytes_max = kBytesWanted,
-      std::function<void()> last_chance = nullptr) const;
-  // Calls those, before the history is discarded.
-  void WarnReaders() const;
+  // local, and holds at most `bytes_max`. Clear and GoOnFrom ignore it: see intact(). But the store
+  // first calls `last_chance`, which may still read it, and may drop pins.
+  std::shared_ptr<const void> Pin(Revision revision,
+                                  size_t bytes_max = kBytesWanted,
+                                  LastChance last_chance = nullptr) const;
+  // Makes those calls, and returns the oldest revision that they have pinned.
+  Revision WarnReaders(const Remnant& remnant) const;
+  // A copy that is compacted to that revision, and has no pins.
+  KeyHistory CopyFrom(Revision revision) const;
   // What such a pin holds. Requires intact() <= revision <= compacted().
   size_t CompactedBytesFrom(Revision revision) const {
     return compacted_offset_ - OffsetOf(revision);
@@ -252,7 +265,7 @@ class KeyHistory {
  private:
   struct Reader {
     size_t bytes_max = 0;
-    std::function<void()> last_chance;
+    LastChance last_chance;
   };
   // The last change of a key.
   struct Last {

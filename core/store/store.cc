@@ -13,6 +13,15 @@
 namespace distdb {
 namespace {
 
+// An estimate, with the indexes.
+size_t MemoryOfKeys(const Store& store) {
+  constexpr size_t kIndexBytes = 64;
+  return store.snapshot_bytes() + store.live_keys() * kIndexBytes;
+}
+
+}  // namespace
+namespace {
+
 // Keys are looked up in a table that fits no cache: so far ahead of its turn
 // each is asked for.
 constexpr size_t kPrefetched = 8;
@@ -388,19 +397,40 @@ void Store::Clear(const Version& version) {
   size_t unlimited = SIZE_MAX;
   PrepareClear(version, unlimited);
   cleared_at_ = version.timestamp;
-  if (annals_.has_value() && !entries_.empty()) annals_->history.Clear();
-  if (!entries_.empty()) cleared_ = TakeEntries();
+  if (!entries_.empty()) {
+    const std::shared_ptr<Store> remnant = WarnReaders(/*extra_bytes=*/0);
+    if (annals_.has_value()) annals_->history.Clear();
+    cleared_ = TakeEntries(remnant.get());
+  }
   if (annals_.has_value()) entries_.KeepRanks();
   live_keys_ = 0;
   text_bytes_ = omitted_bytes_ = 0;
   usage_.RemoveAll();
 }
 
-Store::Cleared Store::TakeEntries() {
+std::shared_ptr<Store> Store::WarnReaders(size_t extra_bytes) const {
+  if (!annals_.has_value()) return nullptr;
+  auto remnant = std::make_shared<Store>();
+  const Revision oldest = annals_->history.WarnReaders({remnant, extra_bytes});
+  if (remnant.use_count() == 1) return nullptr;
+  remnant->GetAnnals().history = annals_->history.CopyFrom(oldest);
+  return remnant;
+}
+
+void Store::GoOnFrom(Revision revision) {
+  if (revision <= history()->now()) return;
+  if (const auto remnant = WarnReaders(MemoryOfKeys(*this)))
+    remnant->entries_ = entries_;
+  history()->GoOnFrom(revision);
+}
+
+Store::Cleared Store::TakeEntries(Store* remnant) {
   Cleared taken{std::exchange(entries_, Map()),
                 std::exchange(expiries_, Expiries())};
   if (annals_.has_value()) taken.keys_of_leases = annals_->leases.ForgetKeys();
-  return taken;
+  if (remnant == nullptr) return taken;
+  remnant->entries_ = std::move(taken.entries);
+  return {};
 }
 
 void Store::Cleared::Free(size_t count) {
@@ -417,15 +447,16 @@ void Store::Cleared::Free(size_t count) {
 Store Store::TakeKeys() {
   Store taken;
   past_ = Past();
+  // Other keys will take their place.
+  const std::shared_ptr<Store> remnant = WarnReaders(MemoryOfKeys(*this));
   if (annals_.has_value()) {
     KeyHistory& history = annals_->history;
-    history.WarnReaders();
     KeyHistory& old = taken.GetAnnals().history;
     old = std::exchange(history, KeyHistory(history.now()));
     history.SetRetention(old.retention());
     old.Clear();
   }
-  taken.cleared_ = TakeEntries();
+  taken.cleared_ = TakeEntries(remnant.get());
   Clear(Version());
   return taken;
 }

@@ -27,6 +27,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -237,6 +238,8 @@ class Store {
     return annals_.has_value() ? &annals_->history : nullptr;
   }
   Leases* leases() { return annals_.has_value() ? &annals_->leases : nullptr; }
+  // As KeyHistory::GoOnFrom, after warning the readers.
+  void GoOnFrom(Revision revision);
   // Empty without a history.
   const AuthTable& auth() const;
   // Requires a history, or a snapshot that brings one.
@@ -335,7 +338,10 @@ class Store {
     std::vector<std::set<std::string>> keys_of_leases;
   };
 
-  Cleared TakeEntries();
+  // Before the history is discarded. Returns the remnant, still without entries, if a reader keeps it.
+  std::shared_ptr<Store> WarnReaders(size_t extra_bytes) const;
+  // If there is a remnant, it gets them instead of the result.
+  Cleared TakeEntries(Store* remnant);
   void CheckWhole() const {
     DISTDB_CHECK(!is_mid_write_, "nobody sees a part of a write");
   }

@@ -1,15 +1,12 @@
 #!/usr/bin/env python3
-"""A response that loses its revision, and then takes more memory than `memory_max`."""
+"""Responses that lose their revision, and together are far larger than `memory_max`."""
 
 import base64
-import contextlib
-import http.client
 import json
 import subprocess
 import unittest
 import urllib.request
 
-from endpoint_cluster import wait_for
 from etcd_servers import PATIENCE, Distdb
 
 KEYS = 55
@@ -31,7 +28,8 @@ class SlowReaderTest(unittest.TestCase):
         for key in range(KEYS):
             self.post('put', key=base64.b64encode(b'%d' % key).decode(), value=VALUE).close()
         everything = {'request_range': {'key': 'AA==', 'range_end': 'AA=='}}
-        self.response = self.enterContext(self.post('txn', success=[everything]))
+        self.responses = [self.enterContext(self.post('txn', success=[everything]))
+                          for _ in range(4)]
         self.assertEqual(self.redis('FLUSHALL'), 'OK')
 
     def post(self, method, **fields):
@@ -42,19 +40,11 @@ class SlowReaderTest(unittest.TestCase):
         return subprocess.check_output(['redis-cli', '-p', str(self.servers.base), *words],
                                        text=True).strip()
 
-    def test_a_fast_reader_gets_all_of_it(self):
-        keys = json.load(self.response)['responses'][0]['response_range']['kvs']
-        self.assertEqual([key['value'] for key in keys], [VALUE] * KEYS)
-
-    def test_a_slow_reader_does_not_keep_writes_out(self):
-        def read_a_little_and_write():
-            with contextlib.suppress(OSError, http.client.IncompleteRead):
-                self.response.read(16_384)
-            return self.redis('SET', 'key', 'value') == 'OK'
-
-        wait_for('writes to be refused', lambda: not read_a_little_and_write())
-        wait_for('writes to resume', read_a_little_and_write)
-        self.assertIn('so its connection was closed', self.servers.log(0).read_text())
+    def test_all_are_complete_and_writes_go_on_meanwhile(self):
+        for response in self.responses:
+            self.assertEqual(self.redis('SET', 'key', 'value'), 'OK')
+            keys = json.load(response)['responses'][0]['response_range']['kvs']
+            self.assertEqual([key['value'] for key in keys], [VALUE] * KEYS)
 
 
 if __name__ == '__main__':

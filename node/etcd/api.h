@@ -105,7 +105,7 @@ class EtcdApi : private service::Host {
     std::function<bool()> has_leader;
     std::function<bool()> has_data;
     std::function<bool()> has_room;
-    std::function<bool(size_t bytes, bool has_stalled)> may_buffer =
+    std::function<bool(size_t bytes, bool only_spare)> may_buffer =
         [](size_t, bool) { return true; };
     std::function<bool()> has_grants = [] { return false; };
     std::function<void(absl::string_view)> log = [](absl::string_view) {};
@@ -227,8 +227,8 @@ class EtcdApi : private service::Host {
   bool Prefetch(StreamId id, absl::Span<const Value> values) override;
   bool IsPrefetching(StreamId id) const override;
   bool HasRoom() const override { return options_.has_room(); }
-  bool MayBuffer(size_t bytes, bool has_stalled) const override {
-    return options_.may_buffer(bytes, has_stalled);
+  bool MayBuffer(size_t bytes, bool only_spare) const override {
+    return options_.may_buffer(bytes, only_spare);
   }
 
   const Options options_;

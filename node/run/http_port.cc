@@ -212,9 +212,9 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   etcd.has_data = [this] { return HasItsData(local_.replica()); };
   etcd.has_grants = [this] { return local_.replica().grants() != nullptr; };
   etcd.has_room = [this] { return UnsentBytes() <= UnsentBytesMax(); };
-  etcd.may_buffer = [this](size_t bytes, bool has_stalled) {
+  etcd.may_buffer = [this](size_t bytes, bool only_spare) {
     const uint64_t percent =
-        has_stalled ? kMemoryScarcePercent : kBufferedPercent;
+        only_spare ? kMemoryScarcePercent : kBufferedPercent;
     return local_.memory().used() + bytes <
            backend_.MemoryMax() / 100 * percent;
   };
