@@ -119,9 +119,9 @@ void Recovery::ForgetDeleted(Effects& effects) {
   if (std::exchange(has_saved_loss_, has_loss) != has_loss)
     streams_.RequestSnapshot(effects);
   // A mere suspicion does not survive a restart, so the peers get no promise meanwhile.
-  const bool is_whole = transfer_.SeeksNothing() && !recall_.IsUnderWay() &&
-                        !recall_.HasSaid() &&
-                        (has_loss || !scrub_.distrusts_peers());
+  const bool is_whole =
+      transfer_.SeeksNothing() && !recall_.IsUnderWay() && !recall_.HasSaid() &&
+      (has_loss || !(scrub_.distrusts_peers() || scrub_.IsAuditing()));
   horizon_.HandleTick(now_, clock_.applied(), is_whole, transfer_, streams_,
                       store_, effects);
 }
@@ -129,6 +129,7 @@ void Recovery::ForgetDeleted(Effects& effects) {
 void Recovery::HandlePeerUp(NodeId peer, Effects& effects) {
   transfer_.HandlePeerUp(peer, effects);
   server_.NoteReadsCollected(peer, false);
+  scrub_.HandlePeerUp(peer, store_);
   horizon_.HandlePeerUp(peer);
   recall_.HandlePeer(peer);
   rollbacks_->HandlePeerUp(peer);

@@ -172,6 +172,26 @@ TEST_F(RollbacksTest, ASurvivorThatCannotCompareLetsNoTombstoneBeCollected) {
   ExpectOldKeys();
 }
 
+TEST_F(RollbacksTest, NorDoesOneWhoseScrubHasNotReachedTheLostKeys) {
+  cluster_.Crash(0);
+  Wipe({1, 2, 3});
+  Write(1, "new", kOldKeys);
+  cluster_.DropWhere([](const testing::InFlight& sent) {
+    return sent.from == 0 && sent.message.kind == MessageKind::kCompare &&
+           TopicOf(sent.message.instance.seq) == Topic::kScrub;
+  });
+  cluster_.Restart(0);
+  DeleteElsewhereAndOvertake();
+  ExpectOldKeys();
+}
+
+TEST_F(RollbacksTest, TombstonesAreCollectedAgainAfterAnAudit) {
+  RestartPeersFromSnapshots();
+  DeleteSomeKeys();
+  for (const int node : {0, 1, 2, 3})
+    EXPECT_EQ(cluster_.replica(node).store().entries().size(), kOldKeys + 1u);
+}
+
 TEST_F(RollbacksTest, NorDoesOneThatHasOnlySeenTheWatermarksFall) {
   Wipe({1, 2, 3});
   DeleteElsewhereAndOvertake();

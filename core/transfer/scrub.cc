@@ -19,6 +19,17 @@ constexpr size_t kRestoredMax = 64;
 
 }  // namespace
 
+void Scrub::HandlePeerUp(NodeId peer, const Store& store) {
+  if (deadline_ == kNever || store.live_keys() == 0) return;
+  const bool was_auditing = IsAuditing();
+  unaudited_.Insert(peer);
+  new_in_pass_.Insert(peer);
+  if (was_auditing || !IsAuditing()) return;
+  starts_audit_ = true;
+  inquiry_.End();
+  deadline_ = std::min(deadline_, now_ + wait_);
+}
+
 void Scrub::Act(const Store& store, const Streams& streams, bool rests,
                 Effects& effects) {
   const Duration interval = config_.bracha.scrub_interval;
@@ -27,10 +38,12 @@ void Scrub::Act(const Store& store, const Streams& streams, bool rests,
     wait_ = std::min(2 * wait_, config_.resend_interval_max);
     const bool may_differ = !inquiry_.answers.empty() && !AreAllTheSame();
     if (may_differ && CanAskMore()) return Ask(config_.nodes, effects);
-    is_pass_complete_ = false;
+    if (!IsAuditing()) is_pass_complete_ = false;
     return GoOn();
   }
-  deadline_ = now_ + interval;
+  deadline_ =
+      now_ + (IsAuditing() ? std::min(interval, config_.resend_interval_max)
+                           : interval);
   if (rests) return;
   if (knows_ != others_) {
     NodeSet strangers;
@@ -44,10 +57,18 @@ void Scrub::Act(const Store& store, const Streams& streams, bool rests,
 
 void Scrub::AskNext(const Store& store, const Streams& streams,
                     Effects& effects) {
+  if (std::exchange(starts_audit_, false)) {
+    inquiry_.range.first.clear();
+    next_floor_ = WatermarksOf(streams, config_.nodes);
+    lost_ = lost_by_peers();
+    lost_in_pass_ = 0;
+    is_pass_complete_ = true;
+    new_in_pass_ = NodeSet();
+  }
   floor_ = std::exchange(next_floor_, WatermarksOf(streams, config_.nodes));
   inquiry_.Begin(std::move(inquiry_.range.first), floor_, store, config_);
   ++turn_;
-  Ask(distrusts_peers_ ? config_.nodes : 1, effects);
+  Ask(distrusts_peers_ || IsAuditing() ? config_.nodes : 1, effects);
 }
 
 void Scrub::Ask(int peers, Effects& effects) {
@@ -67,6 +88,8 @@ void Scrub::EndPass() {
   turn_ = ++pass_;
   lost_ = is_pass_complete_ ? lost_in_pass_ : lost_by_peers();
   if (is_pass_complete_ && lost_ == 0) distrusts_peers_ = false;
+  if (is_pass_complete_) unaudited_ = new_in_pass_;
+  new_in_pass_ = NodeSet();
   lost_in_pass_ = 0;
   is_pass_complete_ = true;
 }
@@ -101,7 +124,25 @@ void Scrub::KeepLastCopies(const Store& store, std::vector<Correction>& wrong) {
   wrong = std::move(harmless);
 }
 
+// At most f - 1 other nodes have survived with this one.
+bool Scrub::HaveEnoughAnswered() const {
+  return std::ssize(inquiry_.answers) >= std::max(proof_, 2 * (proof_ - 1));
+}
+
 void Scrub::GoOn() {
+  if (IsAuditing() && !HaveEnoughAnswered()) {
+    deadline_ = now_ + wait_;
+    return inquiry_.End();
+  }
+  // Peers that have other keys in the range may have answered for a part of it only.
+  std::vector<std::string> ends;
+  for (const auto& [peer, answer] : inquiry_.answers) {
+    if (answer.last.has_value()) ends.push_back(*answer.last);
+  }
+  if (std::ssize(ends) >= proof_) {
+    std::ranges::sort(ends);
+    inquiry_.range.last = std::move(ends[static_cast<size_t>(proof_) - 1]);
+  }
   inquiry_.End();
   const bool is_whole = !inquiry_.range.last.has_value();
   if (is_whole) EndPass();
@@ -123,7 +164,7 @@ std::vector<Correction> Scrub::HandleAnswer(NodeId from, const Message& message,
     wait_ = std::min(wait_, config_.resend_interval_max);
   }
   std::vector<Correction> wrong;
-  if (!AreAllTheSame()) {
+  if (!AreAllTheSame() && (!IsAuditing() || HaveEnoughAnswered())) {
     wrong = FindWrong(store, floor_, inquiry_.range,
                       ReadClaims(inquiry_.answers), proof_);
   }

@@ -15,9 +15,12 @@
 // It never discards a write that the peers lack. More than f of them may have lost their disks
 // while this node was down, and this may be the last copy. Such keys are only counted.
 //
-// It costs little: the digest of a range at a time, of one peer, and of another one in
-// the next pass. The others are asked only where it differs. It rests while the node
-// still gets its data.
+// Once more than f peers have connected anew, the scrub *audits* them: it starts a new pass, asks
+// all peers, and skips no range. Until then the node lets them collect no tombstones, since it could
+// no longer tell a lost key from a deleted one (collected.h).
+//
+// Otherwise it costs little: the digest of a range at a time, of one peer, and of another one in the
+// next pass. The others are asked only where it differs. It rests while the node still gets its data.
 
 #ifndef DISTDB_CORE_TRANSFER_SCRUB_H_
 #define DISTDB_CORE_TRANSFER_SCRUB_H_
@@ -72,6 +75,9 @@ class Scrub {
                                        const Store& store, Effects& effects);
   Time NextDeadline() const { return deadline_; }
 
+  void HandlePeerUp(NodeId peer, const Store& store);
+  bool IsAuditing() const { return unaudited_.size() >= proof_; }
+
   // How many corrections there were since the node started.
   uint64_t corrected() const { return corrected_; }
   // Keys whose latest write f + 1 peers lack, although they claim to have delivered it.
@@ -95,7 +101,8 @@ class Scrub {
   void Fields(Archive& archive) {
     archive(deadline_, asked_at_, wait_, now_, floor_, next_floor_, inquiry_,
             knows_, corrected_, pass_, turn_, lost_, lost_in_pass_,
-            is_pass_complete_, distrusts_peers_, restored_);
+            is_pass_complete_, distrusts_peers_, restored_, unaudited_,
+            new_in_pass_, starts_audit_);
   }
 
  private:
@@ -108,6 +115,8 @@ class Scrub {
     return (inquiry_.asked | knows_) != inquiry_.asked;
   }
   bool AreAllTheSame() const;
+  // Whether the answers would show that a quorum has lost a key.
+  bool HaveEnoughAnswered() const;
   void GoOn();
   // Removes and counts the corrections that would discard a write.
   void KeepLastCopies(const Store& store, std::vector<Correction>& wrong);
@@ -133,6 +142,10 @@ class Scrub {
   // Every range of this pass was compared. The first pass begins with an empty floor.
   bool is_pass_complete_ = false;
   bool distrusts_peers_ = false;
+  NodeSet
+      unaudited_;  // They have connected since the last complete pass began,
+  NodeSet new_in_pass_;  // and these since this one began.
+  bool starts_audit_ = false;
   // The versions of the last few keys that were missing here; the oldest makes room. A write with
   // one of these that the peers lack is the same write under a corrupted key.
   std::vector<Version> restored_;

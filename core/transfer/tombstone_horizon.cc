@@ -1,7 +1,6 @@
 #include "core/transfer/tombstone_horizon.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -34,18 +33,6 @@ bool IsOn(const Config& config) {
 // One deleted key stays, whatever it is.
 bool HasSomeToForget(const Store& store) {
   return store.entries().size() > store.live_keys() + 1;
-}
-
-// Peers that stay behind may have lost their disks. They answer no scrub, so this node cannot find
-// out, and a promise would let them collect tombstones that are newer than the keys they lack.
-bool HavePeersReached(const Floor& floor, const Config& config,
-                      const Streams& streams) {
-  const NodeSet reached =
-      MembersOf(config).Without(config.self).Where([&](NodeId peer) {
-        return std::ranges::equal(streams.View(peer).watermarks, floor,
-                                  std::greater_equal());
-      });
-  return reached.size() > bracha::FaultBudget(MembersOf(config).size());
 }
 
 // What is on disk.
@@ -103,7 +90,7 @@ void TombstoneHorizon::NoteCaughtUp(Timestamp applied, const Transfer& transfer,
                                     const Streams& streams) {
   const Floor own = WatermarksOf(streams, config_.nodes);
   Floor told = transfer.Told(streams);
-  if (own == told && HavePeersReached(own, config_, streams)) {
+  if (own == told) {
     caught_up_ = applied;
     goal_.clear();
     return;
@@ -112,10 +99,7 @@ void TombstoneHorizon::NoteCaughtUp(Timestamp applied, const Transfer& transfer,
   for (size_t i = 0; i < goal_.size(); ++i) {
     if (own[i] < goal_[i]) return;
   }
-  if (!goal_.empty()) {
-    if (!HavePeersReached(goal_, config_, streams)) return;
-    caught_up_ = goal_time_;
-  }
+  if (!goal_.empty()) caught_up_ = goal_time_;
   goal_ = std::move(told);
   goal_time_ = applied;
 }
