@@ -72,18 +72,42 @@ UniqueFd Duplicate(int fd) {
   return copy;
 }
 
+// Returns false if the process is told to stop meanwhile.
+bool PauseBeforeRetry(absl::string_view why) {
+  const absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
+  if (!loop.ok()) return false;
+  const auto signals = SignalWatch::Create(loop->get());
+  if (!signals.ok()) return false;
+  ServiceManager manager(loop->get());
+  manager.Starting(why);
+  (*loop)->RunOnce(kSecond);
+  return (*signals)->stops() == 0;
+}
+
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Node>> Node::Create(NodeOptions options,
+absl::StatusOr<std::unique_ptr<Node>> Node::Create(const NodeOptions& options,
                                                    ClientListeners inherited) {
   signal(SIGPIPE, SIG_IGN);
   signal(SIGXFSZ, SIG_IGN);  // A limit on files is a full disk.
-  absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
-  if (!loop.ok()) return loop.status();
-  std::unique_ptr<Node> node(new Node(std::move(options), *std::move(loop)));
-  const absl::Status started = node->Start(std::move(inherited));
-  if (!started.ok()) return started;
-  return node;
+  for (absl::Status logged;;) {
+    absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
+    if (!loop.ok()) return loop.status();
+    std::unique_ptr<Node> node(new Node(options, *std::move(loop)));
+    const absl::Status started = node->Start(std::exchange(inherited, {}));
+    if (started.ok()) return node;
+    // Between two epochs, nobody may be there to start it again once the disk has space.
+    if (!options.first_start.has_value() ||
+        !(absl::IsResourceExhausted(started) || absl::IsUnavailable(started)))
+      return started;
+    const std::string why = absl::StrCat(
+        "this node cannot enter the next epoch, and keeps trying: ",
+        started.message());
+    if (std::exchange(logged, started) != started)
+      node->narrator_.Error("members", why);
+    node.reset();  // Its ports close, so that clients use other nodes.
+    if (!PauseBeforeRetry(why)) return started;
+  }
 }
 
 Node::Node(NodeOptions options, std::unique_ptr<EventLoop> loop)

@@ -77,7 +77,7 @@ class Node : private PeerObserver, private DriverHost {
   // the mend: AlreadyExists for a port in use, and those of LockDirectory and
   // SegmentedLog::Open.
   static absl::StatusOr<std::unique_ptr<Node>> Create(
-      NodeOptions options, ClientListeners inherited = {});
+      const NodeOptions& options, ClientListeners inherited = {});
 
   // Serves until SIGTERM or SIGINT, drains, and returns OK. An error when the
   // log can no longer be written: the process must end. Aborted: it holds something else than

@@ -43,7 +43,8 @@ class MembersTest : public ::testing::Test {
   }
 
   explicit MembersTest(const std::string& mode = "raft", int nodes = 1,
-                       const std::string& flag = "--client_tls=false") {
+                       const std::string& flag = "--client_tls=false")
+      : has_leader_(mode != "bracha") {
     for (base_ = 20'000; reserved_.empty(); base_ += 10) Reserve();
     base_ -= 10;
     const Finished made =
@@ -59,7 +60,7 @@ class MembersTest : public ::testing::Test {
     return Eventually([&] {
       const std::string listed =
           Run({"members", Dir(), "--addr=" + ToString(EndpointOf(id))}).out;
-      return absl::StrContains(listed, " leads ") &&
+      return absl::StrContains(listed, has_leader_ ? " leads " : " up ") &&
              !absl::StrContains(listed, " down ") &&
              !absl::StrContains(listed, " filling ");
     });
@@ -234,6 +235,7 @@ class MembersTest : public ::testing::Test {
     EXPECT_EQ(Run({"get", "name", voter}).out, "carol\n");
   }
 
+  const bool has_leader_;
   TempDir dir_;
   int base_ = 0;
   std::vector<PortReservation> reserved_;

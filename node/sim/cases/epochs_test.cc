@@ -1,0 +1,66 @@
+// Disks that fill or are lost around an epoch change.
+
+#include <gtest/gtest.h>
+
+#include <filesystem>
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "node/sim/cases/machines.h"
+#include "node/sim/cases/members_test_util.h"
+#include "node/testing/program.h"
+
+namespace distdb {
+namespace {
+
+class EpochDisksTest : public MembersTest {
+ protected:
+  EpochDisksTest() : MembersTest("bracha", /*nodes=*/5) {
+    EXPECT_EQ(Run({"put", "name", "alice", Addr(1)}).exit.code, 0);
+    EXPECT_TRUE(AwaitName(4));
+  }
+  void RemoveNode5() {
+    const Finished removed = Run({"members", "remove", "5", "--yes", Dir()});
+    ASSERT_EQ(removed.exit.code, 0) << removed.err;
+  }
+  bool AwaitName(int id) {
+    return Eventually([&] {
+      return Run({"get", "name", Addr(id)}).out == "alice\n";
+    });
+  }
+};
+
+TEST_F(EpochDisksTest, ANodeWhoseDiskFillsAsItSwapsItsLogsWaitsForSpace) {
+  // It is no keeper, and has to create a log after the swap.
+  Kill(4);
+  ASSERT_NO_FATAL_FAILURE(RemoveNode5());
+  std::filesystem::remove(Path("members.current"));
+  host::Machine& machine = MachineOf("--config=" + Path("node-4.textproto"));
+  machine.on_rename = [&machine](absl::string_view target) {
+    if (absl::EndsWith(target, ".ready")) machine.disk.faults().fills = 1;
+  };
+  Start(4);
+  EXPECT_TRUE(Eventually([&] {
+    return absl::StrContains(nodes_[4]->Err(), "No space left");
+  })) << nodes_[4]->Err();
+  machine.on_rename = nullptr;
+  machine.disk.faults().fills = 0;
+  EXPECT_TRUE(AwaitName(4)) << nodes_[4]->Err();
+}
+
+TEST_F(EpochDisksTest, ASurvivorKeepsTheKeysOfAnEarlierEpoch) {
+  ASSERT_NO_FATAL_FAILURE(RemoveNode5());
+  for (int id = 1; id <= 4; ++id) ASSERT_TRUE(AwaitName(id));
+  for (int id = 2; id <= 4; ++id) LoseVolume(id);
+  for (int id = 2; id <= 4; ++id) Start(id);
+  for (int id = 2; id <= 4; ++id) {
+    ASSERT_TRUE(AwaitStatus(id, "nodes_up: 4"));
+    EXPECT_NE(Run({"put", "other", "bob", Addr(id)}).exit.code, 0);
+  }
+  EXPECT_TRUE(AwaitName(1));
+}
+
+}  // namespace
+}  // namespace distdb
