@@ -190,7 +190,7 @@ class FieldWriter {
 
 class FieldReader {
  public:
-  // `bytes` outlives the reader.
+  // `bytes` outlives the reader. It refuses node numbers from kNodesMax on.
   explicit FieldReader(absl::string_view bytes) : reader_(bytes) {}
   // Of a cluster of so many nodes: another one makes no sense.
   FieldReader(absl::string_view bytes, int nodes)
@@ -358,7 +358,7 @@ class FieldReader {
   }
 
   ByteReader reader_;
-  uint64_t nodes_ = std::numeric_limits<uint64_t>::max();
+  uint64_t nodes_ = kNodesMax;
   bool ok_ = true;
 };
 

@@ -85,8 +85,9 @@ class NodeSet {
   constexpr Iterator end() const { return Iterator(0); }
 
  private:
+  // A number that is out of range is in no set.
   static constexpr uint64_t Bit(NodeId node) {
-    return uint64_t{1} << node.value();
+    return node.value() < kNodesMax ? uint64_t{1} << node.value() : 0;
   }
 
   uint64_t bits_ = 0;

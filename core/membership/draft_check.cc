@@ -1,12 +1,14 @@
 #include "core/membership/draft_check.h"
 
 #include <cstddef>
+#include <optional>
 #include <string>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "core/config.h"
 #include "core/membership/safeguards.h"
+#include "core/next_members.h"
 
 namespace distdb::membership {
 namespace {
@@ -28,33 +30,67 @@ bool IsAsListed(NodeId node, const Members& draft, const Listing& agreed) {
          at.client_address == listed->location.client_address;
 }
 
-bool MakesTheChange(const ChangeRequest& request, const Members& draft,
-                    const Listing& agreed) {
-  const Verb verb = request.verb;
-  if (draft.changed_grant != request.name) return false;
-  if (verb == Verb::kGrant)
-    return !request.name.empty() &&
-           FindGrant(draft.grants, request.name) == request.grant;
-  if (verb == Verb::kUpgrade) {
-    // A configuration that changes nothing resets the count of views.
-    if (agreed.lacks_views && !draft.is_new_machine &&
-        IsAsListed(draft.changed, draft, agreed))
-      return true;
-    const auto format = draft.formats.find(request.number);
-    return format != draft.formats.end() && format->second == 0;
+// The confirmed configuration. A listing lacks the retired keys, the sessions, the indexes of
+// formats and the exact locations, so the draft supplies those. Each voter compares them with its
+// own, and false ones only void the signature.
+Members Confirmed(const Listing& agreed, const Members& draft) {
+  Members last{.number = agreed.number,
+               .gone = draft.gone,
+               .lives = draft.lives,
+               .formats = draft.formats,
+               .grants = agreed.grants};
+  std::erase_if(last.formats,
+                [](const auto& each) { return each.second == 0; });
+  for (const auto& [id, listed] : agreed.members) {
+    const NodeId node(id - 1);
+    (listed.is_learner    ? last.listeners
+     : listed.is_observer ? last.observers
+                          : last.voters)
+        .Insert(node);
+    std::erase(last.gone, listed.key);
+    const auto drafted = draft.machines.find(node);
+    last.machines[node] = {listed.key, drafted == draft.machines.end()
+                                           ? ""
+                                           : drafted->second.place};
   }
-  const NodeId node(request.number - 1);
-  if (draft.changed != node) return false;
-  if (verb == Verb::kRemove) return !draft.All().Contains(node);
+  return last;
+}
+
+// The only configuration that the command signs for this request.
+std::optional<Members> Requested(const ChangeRequest& request,
+                                 const Members& draft, const Listing& agreed) {
+  const Verb verb = request.verb;
+  const Members last = Confirmed(agreed, draft);
+  // These two changes name any member.
+  const NodeId node = verb == Verb::kGrant || verb == Verb::kUpgrade
+                          ? draft.changed
+                          : NodeId(request.number - 1);
   // A machine that took the place of another would inherit its grant.
-  if (agreed.members.contains(request.number) != (verb == Verb::kReplace))
-    return false;
-  const NodeSet role = verb == Verb::kAdd       ? draft.listeners
-                       : verb == Verb::kObserve ? draft.observers
-                                                : draft.All();
-  return draft.is_new_machine && role.Contains(node) &&
-         draft.machines.contains(node) &&
-         draft.machines.at(node) == request.machine;
+  if (last.All().Contains(node) ==
+      (verb == Verb::kAdd || verb == Verb::kObserve))
+    return std::nullopt;
+  switch (verb) {
+    case Verb::kAdd:
+      return ListWith(last, node, request.machine, Arrival::kListens);
+    case Verb::kObserve:
+      return ListWith(last, node, request.machine, Arrival::kObserves);
+    case Verb::kReplace:
+      return ListWith(last, node, request.machine, Arrival::kReplaces);
+    case Verb::kRemove:
+      return ListWithout(last, node);
+    case Verb::kGrant:
+      if (request.name.empty()) break;
+      return ListWithGrant(last, node, request.name, request.grant);
+    case Verb::kUpgrade:
+      // A configuration that changes nothing resets the count of views.
+      if (agreed.lacks_views && draft.formats == last.formats &&
+          IsAsListed(node, draft, agreed))
+        return ListAgain(last, node);
+      return ListWithFormat(last, node, request.number);
+    case Verb::kLead:
+      break;
+  }
+  return std::nullopt;
 }
 
 // No configuration before the first one names machines, so the voters cannot compare these.
@@ -95,7 +131,7 @@ absl::Status CheckDraft(const ChangeRequest& request, const Members& draft,
     return absl::UnavailableError(
         "the contacted node's membership configuration differs from that of "
         "the other nodes");
-  if (!MakesTheChange(request, draft, agreed)) return DraftsSomethingElse();
+  if (Requested(request, draft, agreed) != draft) return DraftsSomethingElse();
   const bool only_resets_views =
       request.verb == Verb::kUpgrade &&
       absl::c_none_of(draft.formats,

@@ -1,5 +1,5 @@
-// What the operator's command checks before it signs a configuration that a node has drafted.
-// That node may be Byzantine. The voters check that the draft makes only one change (MayFollow).
+// The operator's command builds the next configuration from the confirmed listing and its request.
+// It signs only if the draft of the contacted node, which may be Byzantine, is exactly that.
 
 #ifndef DISTDB_CORE_MEMBERSHIP_DRAFT_CHECK_H_
 #define DISTDB_CORE_MEMBERSHIP_DRAFT_CHECK_H_

@@ -176,5 +176,26 @@ TEST_F(DraftCheckTest, RemovingOneGrantDoesNotChangeAnother) {
             DraftsSomethingElse());
 }
 
+TEST_F(DraftCheckTest, AGrantIsSignedWithNoOtherChange) {
+  HaveVoters(4);
+  const ChangeRequest request{
+      .verb = Verb::kGrant, .name = "a", .grant = Grant{.prefixes = {"a/"}}};
+  for (void (*const forge)(Members&) : std::vector<void (*)(Members&)>{
+           [](Members& it) { it.changed = NodeId(4); },
+           [](Members& it) { it.changed = NodeId(kNodesMax); },
+           [](Members& it) { it.is_new_machine = true; },
+           [](Members& it) { it.voters.Erase(NodeId(1)); },
+           [](Members& it) { it.observers.Insert(NodeId(9)); },
+           [](Members& it) { it.machines[NodeId(1)].key = "own"; },
+           [](Members& it) { it.gone = {"key 1"}; },
+           [](Members& it) { it.formats[kEntryFormat4] = 0; },
+           [](Members& it) { (*it.grants)["own"] = {}; }}) {
+    Members draft = ListWithGrant(members_, NodeId(0), "a", request.grant);
+    ASSERT_EQ(CheckDraft(request, draft, agreed_), absl::OkStatus());
+    forge(draft);
+    EXPECT_EQ(CheckDraft(request, draft, agreed_), DraftsSomethingElse());
+  }
+}
+
 }  // namespace
 }  // namespace distdb::membership

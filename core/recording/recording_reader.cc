@@ -81,7 +81,9 @@ absl::StatusOr<bool> RecordingReader::NextFrame() {
     return Damaged(next_, "frame checksum mismatch");
   }
   chain_ = header->seal;
-  body_ = FieldReader(body);
+  // A Byzantine peer's message may name any origin, and is recorded before the replica refuses it.
+  constexpr int kUnlimitedNodes = -1;
+  body_ = FieldReader(body, kUnlimitedNodes);
   body_begin_ = next_ + kLogFrameHeaderBytes;
   next_ = body_begin_ + header->size;
   return true;

@@ -164,18 +164,13 @@ TEST(Fields, ATimeIsOneOfAClockOrNever) {
   EXPECT_FALSE(is_read(Time(-100 * kYear)));
 }
 
-// As an event of a message from a liar.
-TEST(Fields, WhereNoClusterIsGivenANodeMayHaveAnyNumber) {
-  const NodeId last(~uint32_t{0});
-  std::string bytes;
-  FieldWriter put(&bytes);
-  put(last, NodeSet(~uint64_t{0}));
-  FieldReader reader(bytes);
+TEST(Fields, ANodeNumberBeyondTheLargestClusterIsRefused) {
   NodeId node;
-  NodeSet nodes;
-  reader(node, nodes);
-  EXPECT_TRUE(reader.ok());
-  EXPECT_EQ(node, last);
+  EXPECT_TRUE(ReadAll(ToPayload(NodeId(kNodesMax - 1)).bytes(), node));
+  for (const NodeId beyond : {NodeId(kNodesMax), NodeId(UINT32_MAX)}) {
+    EXPECT_FALSE(ReadAll(ToPayload(beyond).bytes(), node));
+    EXPECT_FALSE(NodeSet::FirstN(kNodesMax).Contains(beyond));
+  }
 }
 
 TEST(RecorderSignerTest, OnlyAnswersWithinAStepAreRecorded) {
