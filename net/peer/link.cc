@@ -31,7 +31,7 @@ constexpr size_t kRelayOverheadMax = 64;
 // What one link may read or write in one turn, so that others have theirs.
 constexpr size_t kReadBytesPerTurn = 256 * 1024;
 constexpr size_t kWriteBytesPerTurn = 256 * 1024;
-// A few bytes may cost a signature check, so the time for its messages is limited too.
+// A few bytes may cost a signature check, so the time for its frames is limited too.
 constexpr Duration kHandlingPerTurn = 10 * kMillisecond;
 constexpr size_t kReadBytes = 64 * 1024;
 // So little input means an empty socket, which saves a system call. A short read alone does not:
@@ -264,6 +264,7 @@ std::optional<Link::Failure> Link::ReadFrames() {
 
 std::optional<Link::Failure> Link::DrainReader(Time until) {
   while (true) {
+    has_unread_frames_ = false;
     while (HasUnhandled()) {
       if (EventLoop::ReadClock() >= until) return std::nullopt;
       owner_->OnMessage(this, std::move(batch_[handled_++]));
@@ -286,6 +287,9 @@ std::optional<Link::Failure> Link::DrainReader(Time until) {
     if (!frame.ok()) return Malformed(frame.status().message());
     std::optional<Failure> failure = HandleFrame(*std::move(frame));
     if (failure.has_value()) return failure;
+    has_unread_frames_ = !HasUnhandled() && reader_.buffered_bytes() > 0 &&
+                         EventLoop::ReadClock() >= until;
+    if (has_unread_frames_) return std::nullopt;
   }
 }
 

@@ -161,7 +161,9 @@ class Link : public FdHandler {
   std::optional<Failure> HandleHandshake(const Handshake& theirs);
   std::optional<Failure> HandleTimer();
 
-  bool HasUnhandled() const { return handled_ < batch_.size(); }
+  bool HasUnhandled() const {
+    return handled_ < batch_.size() || has_unread_frames_;
+  }
 
   // Of what was written, by the acknowledgements of TCP.
   uint64_t ArrivedBytes() const;
@@ -192,8 +194,9 @@ class Link : public FdHandler {
   // The last frame's messages. Nothing more is read until all are handled.
   std::vector<Message> batch_;
   size_t handled_ = 0;
-  bool takes_parts_ = false;  // The other side.
-  std::string parts_;         // Of a frame that has come in part.
+  bool has_unread_frames_ = false;  // Its time was up.
+  bool takes_parts_ = false;        // The other side.
+  std::string parts_;               // Of a frame that has come in part.
   Outbox outbox_;
   flow::InTransit in_transit_;
   Pace pace_;

@@ -436,6 +436,21 @@ TEST_F(PeerLinksTest, CostlyMessagesOfOnePeerTakeOnlyAShareOfEachTurn) {
   }
 }
 
+TEST_F(PeerLinksTest, SoDoCostlyFramesWithoutMessages) {
+  constexpr size_t kFrames = 40;
+  StartAll(2);
+  TestObserver& receiver = nodes_[1].observer;
+  receiver.message_cost = 2 * kMillisecond;
+  for (size_t i = 0; i < kFrames; ++i)
+    nodes_[0].links->TellRecords(NodeSet::Of(NodeId(1)), {"record"});
+  size_t before = 0;
+  ASSERT_TRUE(RunUntil([&] {
+    const size_t handled = receiver.records.size();
+    EXPECT_LE(handled - std::exchange(before, handled), 5u);
+    return handled == kFrames;
+  }));
+}
+
 TEST_F(PeerLinksTest, OptionsOutOfRangeAreNamed) {
   MakeNodes(2);
   const std::vector<

@@ -85,6 +85,7 @@ struct TestObserver : PeerObserver {
     for (std::string& record : taken) {
       records.emplace_back(from, std::move(record));
     }
+    std::this_thread::sleep_for(std::chrono::nanoseconds(message_cost));
   }
   bool OnKeyInUse(NodeId peer) override {
     key_in_use_at.Insert(peer);
