@@ -31,6 +31,7 @@ void ValueRepair::Tick(Time now, NodeSet peers, Effects& effects) {
   pause_ = std::clamp(
       later.empty() ? 2 * pause_ : pause_, config_.resend_interval,
       std::max(config_.resend_interval, config_.resend_interval_max));
+  asked_at_ = now;
   ask_at_ = now + pause_;
   if (peers.empty()) return;
   asked_ = *(later.empty() ? peers : later).begin();
@@ -48,7 +49,10 @@ void ValueRepair::HandleValues(Time now, const Message& message) {
       config_.value_log->Repair(it->second, bytes);
     wanted_.erase(begin, end);
     pause_ = 0;
-    ask_at_ = now + config_.resend_interval;
+    // A Byzantine peer could trickle values.
+    constexpr int kIntervalsPerPeer = 20;
+    ask_at_ = std::min(now + config_.resend_interval,
+                       asked_at_ + kIntervalsPerPeer * config_.resend_interval);
   }
 }
 

@@ -30,6 +30,7 @@ class ValueRepair {
   const Config& config_;
   std::multimap<Digest, Value> wanted_;
   NodeId asked_;
+  Time asked_at_;
   Time ask_at_;
   Duration pause_ =
       0;  // It doubles each time that all peers were asked in vain.
