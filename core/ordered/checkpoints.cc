@@ -35,6 +35,7 @@ bool Checkpoints::CanStart(bool soon) const {
 
 void Checkpoints::NoteApplied(uint64_t bytes_before) {
   DISTDB_CHECK(!is_due_, "no entry is applied while a checkpoint is due");
+  applied_at_ = node_.now;
   // With powers of two, nodes with different intervals still share some entries.
   const uint64_t interval = std::bit_ceil(uint64_t{writer_.LogBytes()});
   if (log_.applied_bytes() / interval == bytes_before / interval) return;
@@ -228,8 +229,10 @@ void Checkpoints::TakeIfAskedForLong(NodeId peer) {
   const Duration wait = is_endpoint
                             ? IdleTime() / 16 << std::min(taken_on_request_, 3u)
                             : IdleTime() << std::min(taken_on_request_, 6u);
-  const bool has_waited =
-      latest < log_.applied_index() && now >= requested_since_ + wait;
+  // Those that do not match stay on disk, so beyond the budget the log must have stood still.
+  const Time since = PinsTooMuch() ? std::max(requested_since_, applied_at_)
+                                   : requested_since_;
+  const bool has_waited = latest < log_.applied_index() && now >= since + wait;
   if (has_waited) ++taken_on_request_;
   // The disk may have been full at the last reconfiguration.
   if (has_waited || latest < node_.configuration.first_view().place.index) {
@@ -304,6 +307,12 @@ bool Checkpoints::CompareWithPeers() {
   return true;
 }
 
+bool Checkpoints::PinsTooMuch() const {
+  const uint64_t pinned = node_.wal.PinnedBytes();
+  const uint64_t retained = node_.config.retained_bytes_max;
+  return pinned > retained && (pinned - retained) / 4 > writer_.LogBytes();
+}
+
 void Checkpoints::CompactLog() {
   const sequence::Log& entries = log_.entries();
   const Index applied = log_.applied_index();
@@ -328,6 +337,8 @@ void Checkpoints::CompactLog() {
                               : std::min(store_.first(), store_.stable());
     log_.Compact(compactor_.Shed(entries, applied, covered, connected));
   }
+  if (store_.stable() > entries.base() && PinsTooMuch())
+    log_.Compact(std::min(store_.stable(), applied));
   log_.CompactDigests();
 }
 

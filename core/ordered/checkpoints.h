@@ -67,6 +67,7 @@ class Checkpoints {
   // Whether the log has grown so much that it cannot wait for a common entry.
   bool IsOverdue() const { return writer_.IsOverdue() && CanStart(); }
   bool empty() const { return store_.all().empty(); }
+  Index stable_index() const { return store_.stable(); }
   Index replicated_index() const { return compactor_.replicated_index(); }
 
   // Taking checkpoints. An entry was applied to a log of `bytes_before`.
@@ -118,7 +119,7 @@ class Checkpoints {
   void Fields(auto& archive) {
     archive(compactor_, store_, is_due_, rank_, writing_, state_, sum_,
             pieces_written_, requested_since_, last_request_at_,
-            taken_on_request_);
+            taken_on_request_, applied_at_);
   }
 
  private:
@@ -134,8 +135,11 @@ class Checkpoints {
   void Clean() { store_.Clean(replicated_index(), node_.now, IdleTime()); }
   Index latest_index() const { return empty() ? 0 : store_.all().back().index; }
   bool IsLatestUnstable() const { return store_.stable() < latest_index(); }
+  // A few entries that a member never reports can keep any number of later records on disk.
+  bool PinsTooMuch() const;
   bool IsLogTooLarge() const {
-    return node_.HasProtocol2() && compactor_.ExceedsHardLimit(log_.entries());
+    return node_.HasProtocol2() &&
+           (compactor_.ExceedsHardLimit(log_.entries()) || PinsTooMuch());
   }
   void Attest(NodeSet to, const Checkpoint& checkpoint, Effects& effects) const;
 
@@ -157,6 +161,7 @@ class Checkpoints {
   // For TakeIfAskedForLong.
   Time requested_since_;
   Time last_request_at_;
+  Time applied_at_;
   uint32_t taken_on_request_ = 0;
 };
 

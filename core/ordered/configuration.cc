@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/check.h"
+#include "core/fields.h"
 #include "core/knob.h"
 #include "core/ordered/disk_status.h"
 
@@ -84,10 +85,12 @@ Notary Configuration::notary() const {
 
 bool Configuration::IsNext(const sequence::Entry& entry) const {
   if (!entry.ListsMembers()) return false;
-  const std::optional<Members> next =
-      ReadMembers(BodyOf(entry.payload.bytes()));
-  return next.has_value() && next->changed == entry.instance.origin &&
-         next->number == number() + 1 && next->number <= kListsMax;
+  // The rest is decoded only once its signature is verified.
+  FieldReader reader(BodyOf(entry.payload.bytes()));
+  Members next;
+  reader(next.number, next.changed);
+  return reader.ok() && next.changed == entry.instance.origin &&
+         next.number == number() + 1 && next.number <= kListsMax;
 }
 
 void Configuration::NoteApplied(const sequence::Entry& entry, Index index) {

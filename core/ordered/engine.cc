@@ -573,8 +573,11 @@ void Engine::RestartCatchUpTimer() {
 
 void Engine::CatchUp(Effects& effects) {
   RestartCatchUpTimer();
-  if (transfer_.IsActive()) return transfer_.Retry(effects);
-  if (LacksState()) {
+  if (transfer_.IsActive()) {
+    transfer_.Retry(effects);
+    // Its source may be Byzantine, so entries that are still to be had are fetched meanwhile.
+    if (transfer_.IsVerified() || LacksState()) return;
+  } else if (LacksState()) {
     node_.Send(node_.others(), Get(), effects);
     if (node_.AwaitsCheckpoint()) return;
     readmission_.NoteLacksState(effects);

@@ -85,7 +85,8 @@ bool EntryValidator::IsSigned(const sequence::Entry& entry) const {
   const absl::string_view bytes = entry.payload.bytes();
   ByteReader trailer(bytes.substr(BodyOf(bytes).size()));
   if (entry.ListsMembers())
-    return IsAuthorized(BodyOf(bytes), ReadSignature(trailer));
+    return IsAuthorized(entry.instance.origin, BodyOf(bytes),
+                        ReadSignature(trailer));
   const InstanceId& id = entry.instance;
   const Purpose purpose = PurposeOf(id.seq);
   if (purpose == Purpose::kStampedWrite &&
@@ -107,18 +108,23 @@ bool EntryValidator::IsSigned(const sequence::Entry& entry) const {
                                         ReadSignature(trailer));
 }
 
-bool EntryValidator::IsAuthorized(absl::string_view members,
+bool EntryValidator::IsAuthorized(NodeId changed, absl::string_view members,
                                   const Signature& signature) const {
   const Members& current = configuration_.members();
+  const std::string text = OperatorsText(config_.epoch, members);
+  // A learner signs its own promotion, which proves that it is running.
+  const bool is_by_learner =
+      current.listeners.Contains(changed) &&
+      members.size() <= WriteMembers(current).size() &&
+      config_.signer->VerifyBy(current.machines.at(changed).key, text,
+                               signature);
+  const bool is_by_operator =
+      config_.signer->Verify(kOperator, text, signature);
+  if (!is_by_learner && !is_by_operator) return false;
   const std::optional<Members> next = ReadMembers(members);
   if (!next.has_value() || !MayFollow(current, *next)) return false;
   if (next->grants.has_value() && !configuration_.HasProtocol2()) return false;
-  const std::string text = OperatorsText(config_.epoch, members);
-  // A learner signs its own promotion, which proves that it is running.
-  return OnlyLetsCount(current, *next)
-             ? config_.signer->VerifyBy(current.machines.at(next->changed).key,
-                                        text, signature)
-             : config_.signer->Verify(kOperator, text, signature);
+  return OnlyLetsCount(current, *next) ? is_by_learner : is_by_operator;
 }
 
 }  // namespace distdb::ordered

@@ -65,7 +65,7 @@ class EntryValidator {
 
  private:
   bool IsBatch(absl::string_view body) const;
-  bool IsAuthorized(absl::string_view members,
+  bool IsAuthorized(NodeId changed, absl::string_view members,
                     const Signature& signature) const;
 
   const Config& config_;

@@ -63,6 +63,12 @@ class Inspector {
   Index configuration_index() const {
     return engine_.node_.configuration.first_view().place.index;
   }
+  Index stable_checkpoint() const {
+    return engine_.checkpoints_.stable_index();
+  }
+  uint64_t checkpoint_interval() const {
+    return engine_.node_.wal.snapshots().LogBytes();
+  }
   Index applied() const { return engine_.node_.log.applied_index(); }
   const sequence::Log& log() const { return engine_.node_.log.entries(); }
   Index verified() const { return engine_.node_.log.verified_index(); }

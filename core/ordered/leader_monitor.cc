@@ -135,10 +135,7 @@ const char* LeaderMonitor::Verdict() const {
 
 void LeaderMonitor::Tick(Effects& effects) {
   const bool has_timed_out = node_.now >= TimeoutAt();
-  if (has_timed_out && !Suspects() && node_.CanVote()) {
-    BackOff();
-    backoff_changed_at_ = node_.now;
-  }
+  if (has_timed_out && !Suspects() && node_.CanVote()) NoteTimeout();
   if (has_timed_out || StallsClock() || IsFencedLeader() || MustViewEnd()) {
     Suspect(effects);
   }
@@ -186,6 +183,7 @@ void LeaderMonitor::TransferLeadership(NodeId transferee) {
 
 void LeaderMonitor::RestartView() {
   if (!views_.IsNormal()) return;
+  has_timed_out_ = false;
   if (!Suspects() && !IsTransferring())
     BeginTransfer(node_.leader(), node_.view());
   EndView(node_.view());
@@ -203,6 +201,7 @@ void LeaderMonitor::JoinTransfer() {
     });
     if (agreeing.size() <= node_.quorums().faults || named > kNodesMax)
       continue;
+    has_timed_out_ = false;
     if (!Suspects() && !IsTransferring())
       BeginTransfer(NodeId(named - 1), node_.view());
     return EndView(node_.view());
@@ -225,13 +224,14 @@ void LeaderMonitor::MaybeWithdraw(Effects& effects) {
       leader == node_.self() ? node_.IsLeading() : node_.peers.IsUp(leader);
   // In a busy cluster, work is always pending. Rare hiccups must not add up to a view change.
   const bool is_timely = views_.IsNormal() && backoff_ == 0 &&
-                         is_timer_running_ &&
+                         node_.now >= insists_until_ && is_timer_running_ &&
                          node_.now < TimerStart() + Timeout() / 2;
   if (!is_there || views_.is_abandoned() || MustViewEnd() || IsTransferring() ||
       (IsWorkPending() && !is_timely) || IsLeaderSlow() || StallsClock()) {
     return;
   }
   suspected_view_ = 0;
+  has_timed_out_ = false;
   node_.Send(node_.others(), GiveUp{0}, effects);
 }
 
@@ -281,7 +281,13 @@ void LeaderMonitor::UpdateTimer() {
   if (is_timer_running_ && !was_running) RestartTimer();
 }
 
+void LeaderMonitor::NoteTimeout() {
+  has_timed_out_ = true;
+  insists_until_ = node_.now + kBackoffDecay;
+}
+
 void LeaderMonitor::BackOff() {
+  backoff_changed_at_ = node_.now;
   backoff_ = std::min(backoff_ + 1, kBackoffMax);
 }
 
@@ -294,6 +300,7 @@ void LeaderMonitor::NoteCommit() {
 }
 
 void LeaderMonitor::NoteViewEntered(Effects& effects) {
+  if (std::exchange(has_timed_out_, false) && !IsTransferring()) BackOff();
   RestartTimer();
   EndTransferIfDone();
   if (IsFencedLeader() || IsTransferring()) Suspect(effects);
@@ -304,6 +311,7 @@ void LeaderMonitor::NoteViewInstalled(Effects& effects) {
   Start();
   pace_.NoteNewLeader(node_.now);
   if (views_.IsNormal() && std::exchange(suspected_view_, 0) != 0) {
+    has_timed_out_ = false;
     node_.Send(node_.others(), GiveUp{0}, effects);
   }
 }

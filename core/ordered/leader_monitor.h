@@ -20,14 +20,15 @@
 // its suspicion to the first such request, and so choose another leader.
 //
 // Suspicion alone promises nothing: the node keeps voting, and withdraws it once
-// the cause is gone and no work is pending, or under load once the backoff has ended.
+// the cause is gone and no work is pending, or under load ten seconds after the last timeout.
 // EndView and Abandon are final for the view, and Abandon also ends the node's votes in it.
 //
 // The node leaves the view when a quorum suspects the leader, or when f + 1 nodes
 // are in later views. So f Byzantine nodes cannot force a view change.
 //
-// The timeout doubles each time it expires, up to a minute, so that all correct
-// nodes meet in one view. While entries commit, it halves every ten seconds.
+// The timeout doubles each time that a view ends by it, up to a minute, so that all correct nodes
+// meet in one view. So no leader can raise it and stay in office. While entries commit, it halves
+// every ten seconds.
 
 #ifndef DISTDB_CORE_ORDERED_LEADER_MONITOR_H_
 #define DISTDB_CORE_ORDERED_LEADER_MONITOR_H_
@@ -122,6 +123,7 @@ class LeaderMonitor {
   void Start() { waiting_since_ = installed_at_ = node_.now; }
   void UpdateTimer();
   void RestartTimer() { waiting_since_ = node_.now; }
+  void NoteTimeout();
   void BackOff();
   // For a leader that the operator has brought in, by a transfer or a reconfiguration.
   void ShortenTimeout(NodeId leader);
@@ -143,7 +145,7 @@ class LeaderMonitor {
     archive(pace_, suspected_view_, ended_view_, InPlace{requests_},
             has_lost_leader_, is_timer_running_, waiting_since_, installed_at_,
             backoff_, backoff_changed_at_, transferee_, transfer_until_,
-            transfer_after_, forwarded_);
+            transfer_after_, has_timed_out_, insists_until_, forwarded_);
   }
 
  private:
@@ -189,6 +191,8 @@ class LeaderMonitor {
   Time installed_at_;
   uint32_t backoff_ = 0;  // The timeout is doubled this many times.
   Time backoff_changed_at_;
+  bool has_timed_out_ = false;  // That is why it suspects the leader.
+  Time insists_until_;
   NodeId transferee_;
   Time transfer_until_;
   View transfer_after_ =

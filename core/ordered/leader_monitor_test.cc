@@ -21,13 +21,25 @@ TEST_F(LeaderMonitorTest, SuspectsOnlyWhileWorkIsPending) {
   Pass(timeout);
   monitor_.Tick(effects_);
   EXPECT_TRUE(monitor_.Suspects());
-  EXPECT_EQ(monitor_.Timeout(), 2 * timeout);
   log_.Commit(1, CommitReason::kQuorum);
   monitor_.MaybeWithdraw(effects_);
   EXPECT_FALSE(monitor_.Suspects());
 }
 
-TEST_F(LeaderMonitorTest, UnderLoadASuspicionEndsWithTheBackoff) {
+TEST_F(LeaderMonitorTest, TheTimeoutGrowsOnlyIfItEndsTheView) {
+  const Duration timeout = monitor_.Timeout();
+  monitor_.NoteTimeout();
+  EXPECT_EQ(monitor_.Timeout(), timeout);
+  monitor_.NoteViewEntered(effects_);
+  EXPECT_EQ(monitor_.Timeout(), 2 * timeout);
+  monitor_.NoteViewEntered(effects_);
+  monitor_.NoteTimeout();
+  monitor_.RestartView();
+  monitor_.NoteViewEntered(effects_);
+  EXPECT_EQ(monitor_.Timeout(), 2 * timeout);
+}
+
+TEST_F(LeaderMonitorTest, UnderLoadASuspicionEndsAfterAWhile) {
   AcceptEntries(1);
   monitor_.UpdateTimer();
   Pass(monitor_.Timeout());

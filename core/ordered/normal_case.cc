@@ -188,6 +188,9 @@ void NormalCase::Merge(Draft draft, Index committed, Effects& effects) {
       // This node must not vote for a second log in the view, nor sign one.
       if (index <= promised || node_.IsLeading()) monitor_.Abandon(effects);
       if (index <= promised) Abstain(effects);
+      replaced_bytes_ +=
+          log_.entries().BytesBetween(index - 1, log_.last_index());
+      if (HasWastedDisk()) monitor_.Abandon(effects);
       log_.Truncate(index - 1);
       // A restart loses the vote for the truncated head, which also covered this
       // prefix. So the record that truncates must say that it is committed.
@@ -307,6 +310,7 @@ void NormalCase::VerifySeals(Effects& effects) {
 }
 
 std::optional<Place> NormalCase::VerifyMissingHead() {
+  if (HasWastedDisk()) DropUnmatchedSeals();
   if (!LacksSealedEntries()) return std::nullopt;
   if (IsSignedByLeader(seals_.back().head)) return seals_.back().head.place;
   seals_.pop_back();
@@ -455,6 +459,7 @@ void NormalCase::StartView(uint64_t record) {
   votes_.StartView(node_.installed_view());
   sealed_index_ = log_.last_index();
   written_lock_ = 0;
+  replaced_bytes_ = 0;
   buffered_ = {};
   // The progress certificate stands in for the leader's signature.
   seals_ = {{.head = {node_.views.installed().place, {}},

@@ -118,7 +118,7 @@ class NormalCase {
   void Fields(auto& archive) {
     archive(buffered_, follows_until_, seals_, sealed_index_, reported_index_,
             reported_record_, written_lock_, lock_record_, lock_at_,
-            abstains_in_, abstention_checkpoint_);
+            abstains_in_, abstention_checkpoint_, replaced_bytes_);
   }
 
  private:
@@ -135,6 +135,11 @@ class NormalCase {
   };
 
   bool IsViewActive() const;
+  // Whether the leader has made this node write so many entries in vain that it gets to add no more.
+  bool HasWastedDisk() const {
+    return node_.quorums().faults > 0 &&
+           replaced_bytes_ > node_.config.ordered.fetch_bytes;
+  }
   bool IsInStableWindow(Index index) const;
   Index RecordedIndex() const;
   bool IsSignedByLeader(const SignedPlace& head) const;
@@ -171,6 +176,7 @@ class NormalCase {
   Index written_lock_ = 0;
   uint64_t lock_record_ = 0;  // 0 unless a lock is waiting for the disk.
   Time lock_at_ = kNever;
+  uint64_t replaced_bytes_ = 0;  // Of entries, within the installed view.
   View abstains_in_ = 0;
   // The checkpoint after whose start that was recorded. The next one discards the record.
   std::optional<Seq> abstention_checkpoint_;

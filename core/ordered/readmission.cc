@@ -38,7 +38,6 @@ void Readmission::Restore(const RecoveredState& state) {
 
 void Readmission::Start(Effects& effects) {
   started_at_ = node_.now;
-  leader_ = node_.InstalledLeader();
   AskUnlessAdmitted(effects);
 }
 
@@ -180,8 +179,9 @@ void Readmission::HandleReminder(NodeId from, uint32_t generation) {
   Peer& peer = peers_[from.value()];
   if (node_.configuration.HasFormat4() || generation <= 1 ||
       generation != node_.log.AppliedSession(from).disk ||
-      node_.now < std::max(peer.readmitted_at, peer.reminded_at) +
-                      Backoff(peer.reminders + 1)) {
+      node_.now <
+          std::max(peer.readmitted_at.value_or(Time()), peer.reminded_at) +
+              Backoff(peer.reminders + 1)) {
     return;
   }
   peer.reminded_at = node_.now;
@@ -259,15 +259,17 @@ void Readmission::Revoke(Effects& effects) {
 void Readmission::NoteApplied(const Entry& entry, Effects& effects) {
   const NodeId origin = entry.instance.origin;
   Peer& peer = peers_[origin.value()];
-  // The margin is for nodes that applied the last one later than the leader.
-  const bool is_early =
-      node_.now < peer.readmitted_at + Backoff(peer.readmissions) / 2;
-  peer.readmitted_at = node_.now;
-  ++peer.readmissions;
+  const std::optional<Time> last = std::exchange(peer.readmitted_at, node_.now);
   if (origin != node_.self()) {
     certificates_.NoteReadmitted(origin);
     const Beginning& installed = views_.installed();
     if (node_.log.applied_index() <= installed.place.index) return;
+    const NodeId leader = node_.InstalledLeader();
+    if (std::exchange(peer.ordered_by, leader) != leader) peer.readmissions = 0;
+    // The margin is for nodes that applied the last one later than the leader.
+    const bool is_early =
+        last.has_value() && node_.now < *last + Backoff(peer.readmissions) / 2;
+    ++peer.readmissions;
     if (is_early || origin == node_.InstalledLeader()) {
       monitor_.EndView(installed.view);
     } else if (node_.quorums().voters.Contains(origin)) {
@@ -278,14 +280,6 @@ void Readmission::NoteApplied(const Entry& entry, Effects& effects) {
   } else if (disk_.is_admitted() && LoggedGeneration() > disk_.generation()) {
     Revoke(effects);
   }
-}
-
-void Readmission::NoteViewInstalled(Effects& effects) {
-  if (std::exchange(leader_, node_.InstalledLeader()) !=
-      node_.InstalledLeader()) {
-    for (Peer& peer : peers_) peer.readmissions = 0;
-  }
-  MaybeRejoin(effects);
 }
 
 void Readmission::NoteCheckpointInstalled(Effects& effects) {
@@ -325,11 +319,17 @@ bool Readmission::IsThrottled(const Entry& proposal) const {
   const Peer& peer = peers_[origin.value()];
   const uint32_t generation = node_.log.entries().SessionOf(origin).disk;
   if (generation > node_.log.AppliedSession(origin).disk) return true;
-  if (node_.IsLeading())
-    return node_.now < peer.readmitted_at + Backoff(peer.readmissions);
+  // The arrival of a new machine has added a generation too.
+  const bool was_added = node_.configuration.members().lives.contains(origin);
+  if (node_.IsLeading()) {
+    return peer.readmitted_at.has_value() &&
+           node_.now <
+               *peer.readmitted_at + Backoff(generation - (was_added ? 2 : 1));
+  }
   // The margin is for a leader that applied the last one later than this node.
-  return node_.now < std::max(peer.readmitted_at, started_at_) +
-                         2 * Backoff(generation - 1);
+  return node_.now <
+         std::max(peer.readmitted_at.value_or(Time()), started_at_) +
+             2 * Backoff(generation - 1);
 }
 
 void Readmission::NoteVote(NodeId from, View view) {

@@ -34,6 +34,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "core/effects.h"
@@ -76,9 +77,8 @@ class Readmission {
 
   // Whether `peer` is known to have a disk that is not admitted yet.
   bool IsAwaited(NodeId peer) const { return peers_[peer.value()].is_awaited; }
-  // Each readmission costs a checkpoint and a view change, so those of one node back off. The
-  // leader counts those that it has ordered. The others may have restarted or lagged, so they
-  // expect a request to be ordered only after the longest backoff that the log allows.
+  // Each readmission costs a checkpoint and a view change, so those of one node back off with the
+  // generation of its disk in the log. The others give the leader twice that time.
   bool IsThrottled(const Entry& proposal) const;
   bool IsAsking() const { return ask_at_ != kNever; }
   Time NextDeadline() const { return ask_at_; }
@@ -103,13 +103,13 @@ class Readmission {
   void NoteApplied(const Entry& entry, Effects& effects);
   void NoteVote(NodeId from, View view);
   void NoteViewChange(NodeId from);
-  void NoteViewInstalled(Effects& effects);
+  void NoteViewInstalled(Effects& effects) { MaybeRejoin(effects); }
   // This machine was removed, or its number has another machine or disk now.
   void NoteReplaced(NodeId node);
 
   void Fields(auto& archive) {
     archive(InPlace{peers_}, new_to_, known_by_, only_voted_at_, ask_at_,
-            view_waits_, started_at_, leader_);
+            view_waits_, started_at_);
   }
 
  private:
@@ -119,8 +119,10 @@ class Readmission {
     // The last session and DiskVersion of this node that the peer knows.
     uint32_t known_session = 0;
     uint32_t known_version = 0;
-    // When this process has last applied a readmission of the peer, and how many under this leader.
-    Time readmitted_at;
+    // When this process has last applied a readmission of the peer, if it has.
+    std::optional<Time> readmitted_at;
+    // How many in a row this leader has ordered. Another one may have restarted since the last.
+    NodeId ordered_by;
     uint32_t readmissions = 0;
     // The same for the reminders of earlier releases.
     Time reminded_at;
@@ -128,7 +130,7 @@ class Readmission {
 
     void Fields(auto& archive) {
       archive(has_voted, is_awaited, known_session, known_version,
-              readmitted_at, readmissions, reminded_at, reminders);
+              readmitted_at, ordered_by, readmissions, reminded_at, reminders);
     }
   };
 
@@ -167,7 +169,6 @@ class Readmission {
   uint32_t view_waits_ = 0;  // How often it has waited for a view in vain.
   Time
       started_at_;  // When this process got its log, from its disk or a checkpoint.
-  NodeId leader_;  // For which Peer::readmissions counts.
 };
 
 }  // namespace distdb::ordered

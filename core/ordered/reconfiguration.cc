@@ -136,7 +136,7 @@ void Reconfiguration::WatchLeader(const Entry& entry, bool is_promotion,
     if (is_promotion) {
       promotion_backoff_ = std::min(promotion_backoff_ + 1, kBackoffMax);
     } else {
-      monitor_.BackOff();
+      monitor_.NoteTimeout();
     }
     monitor_.EndView(node_.view());
     monitor_.Suspect(effects);

@@ -67,7 +67,11 @@ void StateTransfer::TryNextSource(Effects& effects) {
   received_bytes_ = 0;
   out_of_order_.clear();
   retries_ = 0;
-  // A Byzantine source may announce pieces without end, so the fewest come first.
+  // A Byzantine source may delay each transfer, or announce pieces without end.
+  const auto rank = [this](NodeId peer, uint64_t pieces) {
+    return std::pair(download_.state.size.has_value() ? delays_[peer] : 0,
+                     pieces);
+  };
   const Attestation& wanted = download_.attestation;
   std::vector<uint64_t> totals;
   total_ = 0;
@@ -78,7 +82,7 @@ void StateTransfer::TryNextSource(Effects& effects) {
     if (pieces == 0 || tried_.Contains(peer) || !node_.peers.IsUp(peer)) {
       continue;
     }
-    if (total_ == 0 || pieces < total_) {
+    if (total_ == 0 || rank(peer, pieces) < rank(source_, total_)) {
       total_ = pieces;
       source_ = peer;
     }
@@ -184,6 +188,7 @@ bool StateTransfer::IsSourceSlow() const {
 }
 
 void StateTransfer::Retry(Effects& effects) {
+  if (!IsVerified()) delays_[source_] += node_.CatchUpInterval();
   // A source that has dropped the checkpoint says so in place of a piece. What it has in transit
   // then is no answer.
   const bool is_dropped =

@@ -79,7 +79,7 @@ class StateTransfer {
     archive(phase_, download_, source_, tried_, total_, requested_,
             out_of_order_, received_bytes_, progress_at_, retries_,
             first_source_, source_since_, slow_sources_, sum_, names_values_,
-            awaited_index_, awaits_until_);
+            awaited_index_, awaits_until_, delays_);
   }
 
  private:
@@ -119,6 +119,8 @@ class StateTransfer {
   uint8_t slow_sources_ = 0;
   Index awaited_index_ = 0;
   Time awaits_until_;
+  // For how long this node has waited for each source, in all transfers.
+  std::map<NodeId, Duration> delays_;
 };
 
 }  // namespace distdb::ordered

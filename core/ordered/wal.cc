@@ -23,7 +23,33 @@ Index CommitIndexIn(const Record& record) {
 
 }  // namespace
 
+std::optional<Token> Wal::FirstPinned() const {
+  const sequence::Log& entries = log_.entries();
+  if (entries.durable() <= entries.base()) return std::nullopt;
+  return entries.RecordOf(entries.base() + 1);
+}
+
+uint64_t Wal::PinnedBytes() const {
+  const std::optional<Token> first = FirstPinned();
+  const auto next =
+      first.has_value() ? offsets_.lower_bound(*first) : offsets_.end();
+  return next == offsets_.end() ? 0 : durable_bytes_ - next->second;
+}
+
+void Wal::CountBytes(const Record& record) {
+  constexpr uint64_t kHeaderBytes = 64;
+  if (offsets_.empty() ||
+      durable_bytes_ >=
+          offsets_.rbegin()->second + config_.snapshot_log_bytes / 16) {
+    if (const std::optional<Token> first = FirstPinned())
+      offsets_.erase(offsets_.begin(), offsets_.lower_bound(*first));
+    offsets_[record.token] = durable_bytes_;
+  }
+  durable_bytes_ += kHeaderBytes + record.payload.size();
+}
+
 bool Wal::Recover(const Record& record) {
+  if (record.kind != RecordKind::kValues) CountBytes(record);
   snapshots_.Recover(record);
   return journal_.Recover(record.token);
 }
@@ -103,6 +129,7 @@ std::optional<Record> Wal::PopDurable(Token token) {
   for (; record.has_value() && record->kind == RecordKind::kValues;
        record = journal_.PopDurable(token))
     values_.NoteDurable(*record);
+  if (record.has_value()) CountBytes(*record);
   if (record.has_value() && !IsOfSnapshot(record->kind)) {
     Count& count = record->kind == RecordKind::kHeld   ? entries_
                    : record->kind == RecordKind::kView ? view_records_

@@ -10,6 +10,7 @@
 #define DISTDB_CORE_ORDERED_WAL_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 
 #include "core/config.h"
@@ -75,6 +76,10 @@ class Wal {
     return view_records_.durable == view_records_.appended;
   }
 
+  // About what the records take that the first entry in memory keeps on disk. They include
+  // replaced entries and outdated checkpoints.
+  uint64_t PinnedBytes() const;
+
   const Journal& journal() const { return journal_; }
   // Checkpoints are written into the same log.
   SnapshotWriter& snapshots() { return snapshots_; }
@@ -85,7 +90,7 @@ class Wal {
 
   void Fields(auto& archive) {
     archive(journal_, snapshots_, values_, entries_, seals_, view_records_,
-            commit_);
+            commit_, durable_bytes_, offsets_);
   }
 
  private:
@@ -96,6 +101,8 @@ class Wal {
     void Fields(auto& archive) { archive(appended, durable); }
   };
 
+  std::optional<Token> FirstPinned() const;
+  void CountBytes(const Record& record);
   uint64_t AppendHeld(const Entry& entry, HeldRecord held, Effects& effects);
   template <typename Numbers>
   void Append(const Numbers& numbers, Payload payload, Effects& effects);
@@ -110,6 +117,9 @@ class Wal {
   Count seals_;
   Count view_records_;
   Count commit_;
+  uint64_t durable_bytes_ = 0;
+  // What that was before some of the records.
+  std::map<Token, uint64_t> offsets_;
 };
 
 }  // namespace distdb::ordered
