@@ -129,6 +129,7 @@ constexpr PropertyClaim kOrderedClaims[] = {
     {"Authorized", ClaimedWhile::kAtMostFFail},
     {"WithinQuota", ClaimedWhile::kAtMostFFail},
     {"NotCensored", ClaimedWhile::kAtMostFFail},
+    {"PeerBudgets", ClaimedWhile::kAtMostFFail},
     {"OneListPerNumber", ClaimedWhile::kAtMostFFail},
     {"ChangesEnd", ClaimedWhile::kAtMostFFail},
     {"MemoryBound", ClaimedWhile::kAtMostFFail},

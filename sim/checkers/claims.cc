@@ -56,6 +56,7 @@ bool IsOfViews(Property property) {
   return (property >= Property::kOneLogPerView &&
           property <= Property::kSameState) ||
          property == Property::kFetchBound ||
+         property == Property::kPeerBudgets ||
          property == Property::kAuthenticProofs || IsOfProtocol2(property) ||
          property == Property::kInitialLogBound;
 }

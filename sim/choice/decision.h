@@ -368,6 +368,8 @@ enum class Decision : uint16_t {
   kRealLinks = 435,
   kTamperers = 436,
   kOverload = 437,
+  kPatient = 438,
+  kPattern = 439,
 
   kEpochPlan = 440,
   kEpochHardness = 441,

@@ -314,6 +314,8 @@ constexpr Named kNames[] = {
     {Decision::kRealLinks, "real_links"},
     {Decision::kTamperers, "tamperers"},
     {Decision::kOverload, "overload"},
+    {Decision::kPatient, "patient"},
+    {Decision::kPattern, "pattern"},
     {Decision::kEpochPlan, "epoch_plan"},
     {Decision::kEpochHardness, "epoch_hardness"},
     {Decision::kEpochCommand, "epoch_command"},

@@ -147,6 +147,11 @@ constexpr FlagRule kRules[] = {
      "--overload requires a built-in mode and generates its own faults; omit "
      "--liars, --tamper, --changes, --grants, --etcd, --writes, --hours, "
      "--corners and --schedule"},
+    {[](const Flags& flags) {
+       return flags.run.patient && !AllowsPatient(flags.run);
+     },
+     "--patient requires --mode=ordered and generates its own faults; omit "
+     "all other flags that shape a run, except --nodes with 4 or more"},
     {&OverwritesResults,
      "--json, --junit, --report: one would overwrite other results; use a "
      "separate file for each"},

@@ -158,6 +158,9 @@ constexpr FlagRow<Flags> kFlags[] = {
     {"overload", "", "open-loop clients overload slow links, disks and CPUs",
      &Fill<Switch, &Flags::run, &RunOptions::overload>, kShape,
      &Print<&Flags::run, &RunOptions::overload>},
+    {"patient", "", "Byzantine voters repeat valid messages for minutes",
+     &Fill<Switch, &Flags::run, &RunOptions::patient>, kShape,
+     &Print<&Flags::run, &RunOptions::patient>},
     {"corners", "false",
      "raft, ordered: disable corner cases, such as minimal limits,\n"
      "loss of one message kind and hour-long runs",

@@ -85,6 +85,7 @@ const Reasons kOnlyInTheCode = {
     {"InitialLogBound", "the specification has no window"},
     {"FreshReads", "there it is ReadsAreFresh"},
     {"QuorumEvidence", "there it is the guards of the actions"},
+    {"PeerBudgets", "the specification has no time and no sizes"},
     {"EpochGuards", "there it is the guards of the actions"},
     {"AuthenticProofs", "there it is Lies and SafeLogs"},
     {"WithinQuota", "the specification has no values"},

@@ -130,6 +130,8 @@ absl::string_view PropertyName(Property property) {
       return "NoLoss";
     case Property::kEpochGuards:
       return "EpochGuards";
+    case Property::kPeerBudgets:
+      return "PeerBudgets";
     case Property::kTrueHistory:
       return "TrueHistory";
     case Property::kOneLogPerView:

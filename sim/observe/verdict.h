@@ -80,6 +80,7 @@ enum class Property : uint8_t {
   kNotCensored = 66,
   kNoLoss = 67,       // checkers/epoch_history.h
   kEpochGuards = 68,  // checkers/epoch_guards.h
+  kPeerBudgets = 69,  // checkers/ordered/peer_budgets.h
 };
 
 inline constexpr Property kAllProperties[] = {Property::kAgreement,
@@ -137,7 +138,8 @@ inline constexpr Property kAllProperties[] = {Property::kAgreement,
                                               Property::kWithinQuota,
                                               Property::kNotCensored,
                                               Property::kNoLoss,
-                                              Property::kEpochGuards};
+                                              Property::kEpochGuards,
+                                              Property::kPeerBudgets};
 
 // "Agreement", …: what `FAIL … property=` prints.
 absl::string_view PropertyName(Property property);

@@ -79,6 +79,8 @@ struct Drawer {
 // In some seeds, replaces the plan by a complete one of the same mode with Plan::overload.
 // Returns whether it has.
 bool DrawOverload(Drawer& draw, const RunOptions& options);
+// The same with Attack::kPatient.
+bool DrawPatient(Drawer& draw, const RunOptions& options);
 // Which adversaries the liars play.
 void DrawAdversaries(Drawer& draw);
 // How much memory a node may use. Before all that depends on it.

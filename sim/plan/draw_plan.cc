@@ -23,7 +23,8 @@ class PlanDrawer : private Drawer {
 
   Plan Draw() {
     DrawCluster();
-    if (DrawOverload(*this, options_)) return std::move(plan);
+    if (DrawPatient(*this, options_) || DrawOverload(*this, options_))
+      return std::move(plan);
     DrawWhoFails();
     DrawNewNodes();
     DrawShares();

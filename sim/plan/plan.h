@@ -64,7 +64,8 @@ enum class Attack : uint8_t {
   kPadInitialLogs,
   kBloatFetches,
   kJumpClock,
-  kStopClock
+  kStopClock,
+  kPatient
 };
 
 struct Plan {

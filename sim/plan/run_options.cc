@@ -33,6 +33,12 @@ bool AllowsOverload(const RunOptions& options) {
          !options.writes.has_value() && !options.hours.has_value();
 }
 
+bool AllowsPatient(const RunOptions& options) {
+  return options.mode == Mode::kOrdered && AllowsOverload(options) &&
+         !options.overload && !LiarsOf(options, /*f=*/1).has_value() &&
+         options.nodes.value_or(4) >= 4 && options.protocol != 1;
+}
+
 std::optional<int> LiarsOf(const RunOptions& options, int f) {
   if (!options.liars_above_f.has_value()) return options.liars;
   return f + *options.liars_above_f;

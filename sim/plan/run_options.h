@@ -65,10 +65,13 @@ struct RunOptions {
   bool grants = false;
   // Every run has Plan::overload, and not only a few. Requires AllowsOverload.
   bool overload = false;
+  // Every run has the patient adversary, and not only a few. Requires AllowsPatient.
+  bool patient = false;
 };
 
 // Whether a run with Plan::overload can have all that the options ask for.
 bool AllowsOverload(const RunOptions& options);
+bool AllowsPatient(const RunOptions& options);
 
 // How many liars the options give a cluster that survives `f`; nothing: drawn.
 std::optional<int> LiarsOf(const RunOptions& options, int f);

@@ -28,6 +28,7 @@
 #include "sim/checkers/ordered/ordered_evidence.h"
 #include "sim/checkers/ordered/ordered_invariants.h"
 #include "sim/checkers/ordered/ordered_window.h"
+#include "sim/checkers/ordered/peer_budgets.h"
 #include "sim/checkers/ordered/recovery_evidence.h"
 #include "sim/checkers/own_property.h"
 #include "sim/checkers/payloads_kept.h"
@@ -240,6 +241,8 @@ void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
   add_state(Property::kOneLogPerView, [&] {
     return std::make_unique<OrderedInvariants>(population, verdict);
   });
+  add_state(Property::kPeerBudgets,
+            [&] { return std::make_unique<PeerBudgets>(population, verdict); });
   add_state(Property::kSnapshotOfOneIndex, [&] {
     return std::make_unique<SnapshotOfOneIndex>(population, verdict);
   });

@@ -5,8 +5,11 @@
 namespace distdb::sim {
 
 uint64_t BytesDriver::Answer(const About& about, uint64_t n) {
-  // Runs under overload are too long for a fuzzer, unless its flags ask for them.
-  if (about.decision == Decision::kOverload && about.occurrence == 0) return 0;
+  // These runs are too long for a fuzzer, unless its flags ask for them.
+  if ((about.decision == Decision::kOverload ||
+       about.decision == Decision::kPatient) &&
+      about.occurrence == 0)
+    return 0;
   const size_t width = n <= 256 ? 1 : 2;
   if (left_.size() < width) return 0;
   // As the highest bits of a number that is spread over 64.

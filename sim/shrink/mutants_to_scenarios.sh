@@ -32,6 +32,7 @@ failures() {
     mode=(--mode=raft)
     ;;
   ordered_* | membership_believes_one_* | membership_places_*) mode=(--mode=ordered) ;;
+  budget_*) mode=(--mode=ordered --patient) ;;
   flow_*) mode=(--mode=raft --overload) ;;
   membership_*) mode=(--mode=raft) ;;
   service_cut_off_* | service_waits_for_*) mode=(--mode=ordered --etcd) ;;

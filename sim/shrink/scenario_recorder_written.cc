@@ -208,6 +208,7 @@ Scenario ScenarioRecorder::Written(const Tape& tape, Time end) {
   plan = plan_;
   plan.actions.clear();
   plan.liars_improvise = false;
+  plan.attack = Attack::kNone;
   plan.adversaries = AdversarySet::Schemers();
   const Duration calm_delay = CalmDelay();
   plan.network = NetworkPlan();

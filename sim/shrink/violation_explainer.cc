@@ -150,6 +150,8 @@ constexpr PropertyStatement kPropertyStatements[] = {
     {Property::kNoLoss,
      "across epochs, no delivered write is lost and no deleted key returns, "
      "except by a Byzantine member's writes"},
+    {Property::kPeerBudgets,
+     "no peer makes a node spend more time or disk than its budgets allow"},
     {Property::kEpochGuards,
      "nodes and commands take a step of an epoch change only when its "
      "specification allows it"},

@@ -52,6 +52,12 @@ Traitors::Traitors(Stage* stage)
     traitor.faces.emplace_back(stage_, liar, &traitor.signer);
     if (has_two_faces)
       traitor.faces.emplace_back(stage_, liar, &traitor.signer);
+    if (stage_.plan().attack == Attack::kPatient) {
+      traitor.pattern.emplace(
+          stage_.plan(), traitor.faces.front().replica(),
+          stage_.Choose({.decision = Decision::kPattern, .from = liar},
+                        UINT32_MAX));
+    }
   }
 }
 
@@ -87,6 +93,8 @@ Time Traitors::wake_at() const {
     for (const Puppet& face : traitor.faces) {
       next = std::min(next, face.deadline());
     }
+    if (traitor.pattern.has_value())
+      next = std::min(next, traitor.pattern->deadline());
   }
   return next;
 }
@@ -99,6 +107,8 @@ void Traitors::HandleWake(Time now) {
   }
   for (auto& [liar, traitor] : traitors_) {
     for (Puppet& face : traitor.faces) face.Wake(now);
+    if (traitor.pattern.has_value())
+      Play(now, liar, traitor.pattern->Wake(now));
   }
   Pass(now);
 }
@@ -161,6 +171,8 @@ void Traitors::HandleMessage(Time now, NodeId liar, NodeId from,
                              const Message& message) {
   if (!stage_.plan().Replicas().Contains(from)) return;
   Begin(now);
+  if (std::optional<Pattern>& pattern = traitors_.at(liar).pattern)
+    Play(now, liar, pattern->Hear(now, from, message));
   if (const auto answer = tricks_.Flatter(liar, from, message)) {
     Say(liar, from, *answer);
   }
@@ -205,6 +217,17 @@ void Traitors::HandlePeerDown(Time now, NodeId liar, NodeId peer) {
   Pass(now);
 }
 
+void Traitors::Play(Time now, NodeId liar, const std::vector<Envelope>& moves) {
+  for (const auto& [receivers, message] : moves) {
+    for (const NodeId to : (receivers & traitors_.at(liar).channels))
+      Say(liar, to, message);
+    if (message.kind != MessageKind::kPropose) continue;
+    // A replica takes a proposal from any peer.
+    for (const NodeId to : (receivers & stage_.plan().liars))
+      StepAll(now, to, Receive{*stage_.plan().Replicas().begin(), message});
+  }
+}
+
 void Traitors::StepAll(Time now, NodeId liar, const Event& event) {
   for (Puppet& face : traitors_.at(liar).faces) face.Step(now, event);
 }
@@ -224,7 +247,7 @@ void Traitors::Pass(Time now) {
 
 void Traitors::Pass(Time now, NodeId liar, size_t face,
                     const Envelope& envelope) {
-  const Traitor& traitor = traitors_.at(liar);
+  Traitor& traitor = traitors_.at(liar);
   if (ProposesConfiguration(envelope.message))
     ForgePromotion(liar, envelope.to, traitor.faces[face]);
   for (const NodeId to : envelope.to) {
@@ -233,6 +256,12 @@ void Traitors::Pass(Time now, NodeId liar, size_t face,
       continue;
     }
     if (!traitor.channels.Contains(to) || tricks_.FaceFor(to) != face) continue;
+    if (traitor.pattern.has_value()) {
+      Message message = envelope.message;
+      const Duration delay = traitor.pattern->Alter(to, message);
+      stage_.SayAfter(delay, liar, to, message, &envelope.message);
+      continue;
+    }
     if (face == 1) stage_.Count(FaultName::kTwins);
     for (const Message& message :
          tricks_.Say(traitor.faces[face].replica(), to, envelope.message)) {

@@ -12,6 +12,8 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
+#include <vector>
 
 #include "core/digest_signer.h"
 #include "core/event.h"
@@ -19,6 +21,7 @@
 #include "core/node_set.h"
 #include "core/signer.h"
 #include "core/types.h"
+#include "sim/adversary/ordered/pattern.h"
 #include "sim/adversary/ordered/tricks.h"
 #include "sim/adversary/players.h"
 #include "sim/adversary/puppet.h"
@@ -65,6 +68,7 @@ class Traitors final : public Players {
     const Gullible signer;
     std::deque<Puppet> faces;
     NodeSet channels;
+    std::optional<Pattern> pattern;  // With Attack::kPatient.
   };
 
   void Begin(Time now);
@@ -73,6 +77,7 @@ class Traitors final : public Players {
   // At its own turns, and at the read rounds of others, with which their ticks begin.
   void WriteIllicitly(NodeId liar);
   void ForgePromotion(NodeId liar, NodeSet to, const Puppet& face);
+  void Play(Time now, NodeId liar, const std::vector<Envelope>& moves);
   void StepAll(Time now, NodeId liar, const Event& event);
   // Carries what the faces have said, until they say no more.
   void Pass(Time now);

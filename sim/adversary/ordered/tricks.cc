@@ -93,7 +93,8 @@ Tricks::Tricks(Stage* stage, uint64_t round)
   victim_ = stage->ChooseNode(about, replicas);
   about.decision = Decision::kTrickWay;
   way_ = stage->Choose(about, kWays);
-  if (const Attack attack = stage->plan().attack; attack != Attack::kNone) {
+  if (const Attack attack = stage->plan().attack;
+      attack != Attack::kNone && attack != Attack::kPatient) {
     const auto& [trick, way] = kAttacks[static_cast<size_t>(attack) - 1];
     on_[static_cast<size_t>(trick)] = true;
     way_ = way;
