@@ -31,11 +31,15 @@ bool Pace::Check(Revision oldest, size_t pinned_bytes_max, size_t bytes_left) {
       oldest >= history->compacted())
     return true;
   const Time now = host_->Now();
-  pinned_until_ = std::min(pinned_until_,
-                           now + Lowered(Knob::kScanPinNanoseconds, kPinTime));
-  const bool is_late = now >= pinned_until_;
+  lost_at_ = std::min(lost_at_, now);
+  const bool is_late =
+      now >= lost_at_ + Lowered(Knob::kScanPinNanoseconds, kPinTime);
   if (history == nullptr || oldest < history->intact()) return !is_late;
-  const bool is_needed = is_late && host_->IsShortOfSpace();
+  // An operator who runs FLUSHALL at a full node expects its space back.
+  const bool is_overdue =
+      is_late ||
+      (remnant_ != nullptr && (HasStalled() || now >= lost_at_ + kStallTime));
+  const bool is_needed = is_overdue && host_->IsShortOfSpace();
   const bool is_costly = remnant_ != nullptr ||
                          history->CompactedBytesFrom(oldest) > pinned_bytes_max;
   hurries_ = (is_needed || is_costly) && pinned_bytes_max != SIZE_MAX;

@@ -6,7 +6,8 @@
 // its rest fits into spare memory.
 //
 // It fails only if it cannot hurry kPinTime after it has lost its revision, and either the host is
-// short of space, or its pin is costly and its client has stalled.
+// short of space, or its pin is costly and its client has stalled. A host that is short of space
+// takes a remnant back sooner: after kStallTime, or at once from a stalled client.
 
 #ifndef DISTDB_CORE_SERVICE_PACE_H_
 #define DISTDB_CORE_SERVICE_PACE_H_
@@ -51,7 +52,7 @@ class Pace {
   const Host* host_;
   StreamId stream_;
   Time served_at_;
-  Time pinned_until_ = kNever;
+  Time lost_at_ = kNever;
   std::shared_ptr<const Store> remnant_;
   bool is_last_chance_ = false;
   bool hurries_ = false;

@@ -433,6 +433,18 @@ TEST_F(ScansTest, ResponsesThatDoNotFitInMemoryShareTheDiscardedStore) {
   }
 }
 
+TEST_F(ScansTest, AFullNodeTakesADiscardedStoreBackFromAStalledClient) {
+  slow_ = {last_stream_ + 1};
+  const StreamId stalled =
+      Ask(Transact{{.success = {{etcd::Range{{"k", "l"}}}}}});
+  Pass(kStallTime);
+  has_spare_memory_ = false;
+  is_short_of_space_ = true;
+  store_.Clear(NextVersion());
+  Pass(kSecond);
+  EXPECT_TRUE(absl::IsUnavailable(errors_[stalled]));
+}
+
 TEST_F(ScansTest, OnlyAClientThatReadsMayHaveItsResponseInScarceMemory) {
   const Transact txn{{.success = {{etcd::Range{{"k", "l"}}}}}};
   slow_ = {last_stream_ + 1, last_stream_ + 2};

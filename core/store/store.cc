@@ -461,6 +461,11 @@ Store Store::TakeKeys() {
   return taken;
 }
 
+bool Store::MayFreeHistory() const {
+  return annals_.has_value() && annals_->history.HasCompacted() &&
+         annals_->history.first() < past_.FirstNeededChange();
+}
+
 bool Store::FreeCleared() {
   if (MayFreeHistory())
     annals_->history.FreeCompacted(past_.FirstNeededChange());

@@ -338,7 +338,7 @@ class Store {
     std::vector<std::set<std::string>> keys_of_leases;
   };
 
-  // Before the history is discarded. Returns the remnant, still without entries, if a reader keeps it.
+  // Before the history is discarded. Returns the remnant, without entries, if a reader keeps it.
   std::shared_ptr<Store> WarnReaders(size_t extra_bytes) const;
   // If there is a remnant, it gets them instead of the result.
   Cleared TakeEntries(Store* remnant);
@@ -351,10 +351,7 @@ class Store {
     return annals_.has_value() ? *annals_ : annals_.emplace();
   }
   // A snapshot needs the changes that were not compacted when it began.
-  bool MayFreeHistory() const {
-    return annals_.has_value() && annals_->history.HasCompacted() &&
-           annals_->history.first() < past_.FirstNeededChange();
-  }
+  bool MayFreeHistory() const;
   // The entry is about to get another value, in its place, and another lineage.
   void NoteChange(absl::string_view key, Entry& entry);
   // What a key has, with this version: it is about to change.
