@@ -135,7 +135,8 @@ absl::Status Coordinator::CheckFeasible(const Members& next,
           ? NamesAre(lagging) + " not in sync with the other members; see "
                                 "`distdb status`, and repeat the command later"
           : NamesAre(full) + " short of disk space for a snapshot; free some",
-      may_proceed ? ", or pass --yes to let such nodes fetch all data again"
+      may_proceed ? ", or pass --yes to let such nodes fetch all data again; "
+                    "but first back up one whose status says holds_last_copy"
                   : ""));
 }
 

@@ -81,6 +81,7 @@ void Recovery::WriteSnapshotTrailer() {
                                 .lost_by_peers = scrub_.lost_by_peers(),
                                 .named = transfer_.named(),
                                 .doubts = std::exchange(snapshot_doubts_, {})};
+  has_saved_loss_ = trailer.lost_by_peers > 0;
   if (horizon_.is_on() || streams_.IsLogDoubtful() || trailer.lost_by_peers > 0)
     streams_.SetSnapshotTrailer(ToPayload(trailer));
 }
@@ -116,12 +117,12 @@ void Recovery::HandleTick(Time now, WallTime wall_now, Effects& effects) {
 void Recovery::ForgetDeleted(Effects& effects) {
   // After a restart, the peers may have collected tombstones that are newer than the lost keys.
   const bool has_loss = scrub_.lost_by_peers() > 0;
-  if (std::exchange(has_saved_loss_, has_loss) != has_loss)
+  if (has_saved_loss_ != has_loss && !streams_.IsWritingSnapshot())
     streams_.RequestSnapshot(effects);
   // A mere suspicion does not survive a restart, so the peers get no promise meanwhile.
   const bool is_whole =
       transfer_.SeeksNothing() && !recall_.IsUnderWay() && !recall_.HasSaid() &&
-      (has_loss || !(scrub_.distrusts_peers() || scrub_.IsAuditing()));
+      (has_saved_loss_ || !(scrub_.distrusts_peers() || scrub_.IsAuditing()));
   horizon_.HandleTick(now_, clock_.applied(), is_whole, transfer_, streams_,
                       store_, effects);
 }

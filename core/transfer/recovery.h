@@ -151,7 +151,7 @@ class Recovery {
   const std::unique_ptr<Rollbacks> rollbacks_;
   Seq snapshot_;  // The last one that has got entries.
   std::optional<std::vector<Doubt>> snapshot_doubts_;  // For its trailer.
-  // Whether the latest snapshot, or a requested one, says that peers have lost keys.
+  // Whether the latest snapshot says that peers have lost keys. Promises follow it in the log.
   bool has_saved_loss_ = false;
 };
 

@@ -27,7 +27,6 @@ void Scrub::HandlePeerUp(NodeId peer, const Store& store) {
   if (was_auditing || !IsAuditing()) return;
   starts_audit_ = true;
   inquiry_.End();
-  deadline_ = std::min(deadline_, now_ + wait_);
 }
 
 void Scrub::Act(const Store& store, const Streams& streams, bool rests,
@@ -41,9 +40,7 @@ void Scrub::Act(const Store& store, const Streams& streams, bool rests,
     if (!IsAuditing()) is_pass_complete_ = false;
     return GoOn();
   }
-  deadline_ =
-      now_ + (IsAuditing() ? std::min(interval, config_.resend_interval_max)
-                           : interval);
+  deadline_ = now_ + interval;
   if (rests) return;
   if (knows_ != others_) {
     NodeSet strangers;

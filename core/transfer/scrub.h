@@ -16,11 +16,12 @@
 // while this node was down, and this may be the last copy. Such keys are only counted.
 //
 // Once more than f peers have connected anew, the scrub *audits* them: it starts a new pass, asks
-// all peers, and skips no range. Until then the node lets them collect no tombstones, since it could
-// no longer tell a lost key from a deleted one (collected.h).
+// all peers, and skips no range. Until then the node lets them collect no tombstones, since it
+// could no longer tell a lost key from a deleted one (collected.h).
 //
-// Otherwise it costs little: the digest of a range at a time, of one peer, and of another one in the
-// next pass. The others are asked only where it differs. It rests while the node still gets its data.
+// Otherwise it costs little: the digest of a range at a time, of one peer, and of another one in
+// the next pass. The others are asked only where it differs. It rests while the node still gets its
+// data.
 
 #ifndef DISTDB_CORE_TRANSFER_SCRUB_H_
 #define DISTDB_CORE_TRANSFER_SCRUB_H_

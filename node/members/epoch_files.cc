@@ -27,6 +27,7 @@ namespace fs = std::filesystem;
 
 constexpr char kEpochState[] = "/epoch";
 constexpr char kOldLog[] = "/epoch.old";
+constexpr char kMissed[] = ".missed";
 
 std::string NextLogPath(const std::string& data_dir, uint32_t configuration,
                         absl::string_view stage) {
@@ -118,15 +119,37 @@ absl::StatusOr<std::string> BeginNextLog(const std::string& data_dir,
   return path;
 }
 
+absl::Status KeepOldLog(const std::string& data_dir, uint32_t configuration,
+                        const epoch::DurableState& state) {
+  const std::string path = NextLogPath(data_dir, configuration, kMissed);
+  std::error_code error;
+  fs::create_directory(path, error);
+  absl::Status status = FileError(error, "create", path);
+  if (status.ok()) status = WriteEpochState(path, {.entered = state.entered});
+  return status.ok() ? SyncFolder(data_dir) : status;
+}
+
+std::vector<std::string> KeptLogs(const std::string& data_dir) {
+  std::vector<std::string> paths;
+  std::error_code ignored;
+  for (const std::string& name : NamesIn(data_dir, ignored)) {
+    if (absl::EndsWith(name, kMissed))
+      paths.push_back(fs::path(data_dir) / name);
+  }
+  return paths;
+}
+
 absl::Status SwapLogs(const std::string& data_dir, uint32_t configuration) {
   const std::string written = NextLogPath(data_dir, configuration, ".new");
   const std::string ready = NextLogPath(data_dir, configuration, ".ready");
   std::error_code error;
   if (fs::exists(written, error)) {
-    fs::create_directory(data_dir + kOldLog, error);
-    if (error) return FileError(error, "create", data_dir + kOldLog);
-    if (absl::Status moved = MoveLog(data_dir, data_dir + kOldLog); !moved.ok())
-      return moved;
+    const std::string missed = NextLogPath(data_dir, configuration, kMissed);
+    const std::string old =
+        fs::exists(missed, error) ? missed : data_dir + kOldLog;
+    if (!error) fs::create_directory(old, error);
+    if (error) return FileError(error, "create", old);
+    if (absl::Status moved = MoveLog(data_dir, old); !moved.ok()) return moved;
     fs::rename(written, ready, error);
   }
   if (error || !fs::exists(ready, error))

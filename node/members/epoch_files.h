@@ -4,6 +4,8 @@
 //   epoch-N.new/     The log for configuration N. It counts once `epoch` says that N is entered.
 //   epoch-N.ready/   The same, after the old log has been moved away.
 //   epoch.old/       The old log, until the node has the data of the new epoch.
+//   epoch-N.missed/  The old log and `epoch` of a node that was no keeper. The others may have lost
+//                    their disks, so only the operator removes it.
 //
 // All functions require the lock on the directory.
 
@@ -12,6 +14,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -29,6 +32,11 @@ absl::Status WriteEpochState(const std::string& data_dir,
 // Creates the folder for that log, empty and durable, and returns its path.
 absl::StatusOr<std::string> BeginNextLog(const std::string& data_dir,
                                          uint32_t configuration);
+// Makes SwapLogs keep the old log, which belongs to the epoch that `state` has entered.
+absl::Status KeepOldLog(const std::string& data_dir, uint32_t configuration,
+                        const epoch::DurableState& state);
+// The folders with such logs.
+std::vector<std::string> KeptLogs(const std::string& data_dir);
 // Puts the log of the configuration that was entered into place, unless it is there. After a crash
 // at any point, another call completes this.
 absl::Status SwapLogs(const std::string& data_dir, uint32_t configuration);

@@ -93,6 +93,14 @@ absl::Status Epochs::Open(const PrivateKey& key, const std::string& confirmed) {
 void Epochs::Start() {
   if (participant_->IsPaused()) Step(participant_->seal());
   if (members() == nullptr) return;
+  for (const std::string& path : KeptLogs(config_.data_dir())) {
+    narrator_.Error("members",
+                    absl::StrCat("this node has missed a membership change, "
+                                 "and keeps its earlier data in ",
+                                 path,
+                                 "; delete that folder, unless the other nodes "
+                                 "have lost their disks"));
+  }
   const ModeRow& mode = RowOf(replica().config().mode);
   narrator_.Info(
       "members",
@@ -190,7 +198,15 @@ absl::Status Epochs::WriteNextLog(bool is_keeper,
   const epoch::Transition& transition = *participant_->state().next->transition;
   const absl::StatusOr<std::string> path =
       BeginNextLog(config_.data_dir(), transition.next.number);
-  if (!path.ok() || !is_keeper) return path.status();
+  if (!path.ok()) return path.status();
+  if (!is_keeper) {
+    const bool has_data = local_.is_loading()
+                              ? local_.has_log() && !participant_->IsJoining()
+                              : replica().store().live_keys() > 0;
+    return has_data ? KeepOldLog(config_.data_dir(), transition.next.number,
+                                 participant_->state())
+                    : absl::OkStatus();
+  }
   absl::StatusOr<std::unique_ptr<Directory>> directory = LockDirectory(*path);
   if (!directory.ok()) return directory.status();
   const Config next = epoch::ConfigAfter(transition, Epoch(config_.epoch()),

@@ -62,5 +62,28 @@ TEST_F(EpochDisksTest, ASurvivorKeepsTheKeysOfAnEarlierEpoch) {
   EXPECT_TRUE(AwaitName(1));
 }
 
+TEST_F(EpochDisksTest, ASurvivorThatMissesAChangeKeepsItsOldLog) {
+  for (int id = 2; id <= 5; ++id) LoseVolume(id);
+  Kill(1);
+  for (int id = 2; id <= 5; ++id) Start(id);
+  ASSERT_TRUE(Eventually([&] {
+    return Run({"put", "name", "bob", Addr(2)}).exit.code == 0;
+  }));
+  ASSERT_NO_FATAL_FAILURE(RemoveNode5());
+  Start(1);
+  ASSERT_TRUE(Eventually([&] {
+    return Run({"get", "name", Addr(1)}).out == "bob\n";
+  }));
+  // As the manual says.
+  for (int id = 1; id <= 4; ++id) Kill(id);
+  RemoveLog(1);
+  std::filesystem::remove(Path("members.current"));
+  for (const std::string& name : FilesIn(Path("node-1/epoch-1.missed")))
+    std::filesystem::rename(Path("node-1/epoch-1.missed/" + name),
+                            Path("node-1/" + name));
+  Start(1);
+  EXPECT_TRUE(AwaitName(1)) << nodes_[1]->Err();
+}
+
 }  // namespace
 }  // namespace distdb

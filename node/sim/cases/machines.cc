@@ -10,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -74,13 +75,17 @@ absl::StatusOr<ChildProcess> ChildProcess::Start(
   host::Process& process = node_sim::SpawnDistdb(
       TheHost(), machine, machine.name, {words.begin() + 1, words.end()},
       lies ? &LyingNodeMain : nullptr);
-  process.on_output = [out = std::make_shared<UniqueFd>(dup(streams.out)),
+  process.on_output = [&machine,
+                       out = std::make_shared<UniqueFd>(dup(streams.out)),
                        err = std::make_shared<UniqueFd>(dup(streams.err))](
                           int fd, absl::string_view text) {
     const UniqueFd& file = fd == STDOUT_FILENO ? *out : *err;
+    // The test's files are not on the machine's disk.
+    const int fills = std::exchange(machine.disk.faults().fills, 0);
     DISTDB_CHECK(!file.is_open() || write(file.get(), text.data(),
                                           text.size()) == std::ssize(text),
                  "the temporary directory has room");
+    machine.disk.faults().fills = fills;
   };
   Children()[process.id] = &process;
   return ChildProcess(process.id);
