@@ -214,6 +214,8 @@ struct Contents {
   size_t messages = 0;
   size_t fields = 0;  // Of the frame, and of what it is.
   bool records = false;
+  bool packs_numbers =
+      false;  // Each byte may then take eight, once it is parsed.
   // A group, which may hold any number of fields; no release has one.
   bool has_group = false;
 
@@ -231,7 +233,7 @@ bool SkipField(uint32_t tag, CodedInputStream& input, Contents& contents) {
     contents.has_group = true;
     return false;
   }
-  return WireFormatLite::SkipField(&input, tag);
+  return !contents.HasTooManyFields() && WireFormatLite::SkipField(&input, tag);
 }
 
 bool SkipFieldsOfNext(CodedInputStream& input, Contents& contents) {
@@ -257,12 +259,16 @@ Contents Survey(absl::string_view bytes) {
     if (field == wire::Frame::kAddressRecordsFieldNumber) {
       contents.records = true;
     }
+    contents.packs_numbers |= field == wire::Frame::kPingFieldNumber ||
+                              field == wire::Frame::kNeighboursFieldNumber;
     const bool is_known = field <= wire::Frame::kRelayedFieldNumber &&
                           WireFormatLite::GetTagWireType(tag) ==
                               WireFormatLite::WIRETYPE_LENGTH_DELIMITED;
     const bool goes_on = is_known ? SkipFieldsOfNext(input, contents)
                                   : SkipField(tag, input, contents);
-    if (!goes_on) break;
+    if (!goes_on || contents.messages > kBatchMessagesMax ||
+        contents.HasTooManyFields())
+      break;
   }
   return contents;
 }
@@ -413,6 +419,9 @@ absl::StatusOr<Frame> DecodeFrame(absl::string_view bytes) {
         "a frame of ", bytes.size(),
         " bytes of address records: ", "more than ", kRecordsFrameBytesMax));
   }
+  if (contents.packs_numbers && bytes.size() > kRecordsFrameBytesMax)
+    return absl::InvalidArgumentError(
+        "a larger ping or list of neighbours than any release sends");
   if (contents.HasTooManyFields()) {
     return absl::InvalidArgumentError(
         "a frame with more fields than any release sends");

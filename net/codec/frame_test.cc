@@ -167,6 +167,19 @@ TEST(FrameTest, ManyFieldsThatNobodyKnowsAreRefused) {
   }
 }
 
+TEST(FrameTest, LongListsOfNumbersAreRefusedBeforeTheyAreParsed) {
+  wire::Frame ping;
+  wire::Frame neighbours;
+  for (size_t i = 0; i < kRecordsFrameBytesMax; ++i) {
+    ping.mutable_ping()->add_states(0);
+    neighbours.mutable_neighbours()->add_links(0);
+  }
+  for (const wire::Frame& frame : {ping, neighbours}) {
+    EXPECT_EQ(DecodeFrame(frame.SerializeAsString()).status().message(),
+              "a larger ping or list of neighbours than any release sends");
+  }
+}
+
 TEST(FrameTest, AsManyAddressRecordsAsThereAreNodesFitAndNoMore) {
   AddressRecords records;
   records.records.assign(kAddressRecordsMax,
