@@ -192,7 +192,7 @@ class FieldReader {
  public:
   // `bytes` outlives the reader. It refuses node numbers from kNodesMax on.
   explicit FieldReader(absl::string_view bytes) : reader_(bytes) {}
-  // Of a cluster of so many nodes: another one makes no sense.
+  // Of a cluster of so many nodes: another one makes no sense. -1 allows any number.
   FieldReader(absl::string_view bytes, int nodes)
       : reader_(bytes), nodes_(static_cast<uint64_t>(nodes)) {}
 

@@ -30,6 +30,24 @@ TEST(BudgetsTest, NoConfigurationNamesANodeBeyondTheLast) {
   EXPECT_FALSE(ReadMembers(WriteMembers(next)).has_value());
 }
 
+TEST(BudgetsTest, AFloodOfSessionsTakesOnePlaceInTheWindow) {
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  Found(group, 4);
+  cluster.Crash(0);
+  const Index before = EngineOf(group, kFirstLeader).log().last();
+  for (uint32_t life = 10; life <= 500; ++life) {
+    const Entry opening =
+        SignedEntry(cluster, 0, life, 0, WriteOpening(0, life, false));
+    cluster.Step(kFirstLeader,
+                 Receive{NodeId(0), Tell(sequence::Propose{1, life},
+                                         opening.instance, opening.payload)});
+  }
+  cluster.Run(kSecond);
+  EXPECT_EQ(EngineOf(group, 2).applied(), before + 2);
+  EXPECT_EQ(EngineOf(group, 2).log().SessionOf(NodeId(0)).life, 500u);
+}
+
 // --- A view that the voters only pass through ---
 
 // Node 0 claims a lost disk twice, and node 3 is 10 ms away. Returns whether node 1 still leads.
@@ -246,8 +264,8 @@ class PatientLeaderTest : public ::testing::Test {
     }
   }
 
-  // Gives two voters a proposal of the leader's own each, 100 ms apart, and orders it only once that
-  // voter's timer has expired. It serves all writes meanwhile.
+  // Gives two voters a proposal of the leader's own each, 100 ms apart, and orders it only once
+  // that voter's timer has expired. It serves all writes meanwhile.
   void RaiseTimeouts() {
     uint32_t life = sessions_[kFirstLeader].life;
     for (int round = 0; round < 5; ++round) {

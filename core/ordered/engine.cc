@@ -278,6 +278,7 @@ void Engine::HandlePropose(NodeId from, const Message& message,
   const Entry entry{.life = propose.life,
                     .instance = message.instance,
                     .payload = message.payload};
+  if (node_.validator.IsTooLargeForOrigin(entry)) return;
   if (node_.validator.IsMalformed(entry)) {
     node_.ReportMalformed(from, effects);
   } else if (entry.ListsMembers()) {

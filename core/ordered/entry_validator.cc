@@ -31,6 +31,12 @@ bool EntryValidator::IsMalformed(const sequence::Entry& entry) const {
          (entry.IsWrite() && !well_formed_(body) && !IsWellFormedTick(body));
 }
 
+bool EntryValidator::IsTooLargeForOrigin(const sequence::Entry& entry) const {
+  constexpr size_t kTickBytesMax = 1024 + 2 * sizeof(int64_t) * kTickLeasesMax;
+  return entry.IsWrite() && entry.payload.size() > kTickBytesMax &&
+         !configuration_.members().Serves(entry.instance.origin);
+}
+
 bool EntryValidator::IsBatch(absl::string_view body) const {
   // Earlier releases take a batch with accounts for malformed.
   const bool is_batch =
@@ -89,23 +95,23 @@ bool EntryValidator::IsSigned(const sequence::Entry& entry) const {
                         ReadSignature(trailer));
   const InstanceId& id = entry.instance;
   const Purpose purpose = PurposeOf(id.seq);
-  if (purpose == Purpose::kStampedWrite &&
-      !ReviewBatch(id.origin, BodyOf(bytes)).is_permitted)
-    return false;
   // In protocol 1, the origin signed the write before the leader added the timestamp.
   std::string unstamped;
   absl::string_view proposed = bytes;
   if (entry.IsWrite() && purpose == Purpose::kWrite)
     proposed = unstamped = WithTimestamp(bytes, Timestamp(0));
   // Recognizing an own proposal is cheaper than verifying it.
-  if (id.origin == config_.self && entry.life == proposals_.session() &&
-      proposals_.Contains(id.seq, proposed)) {
-    return true;
-  }
-  const Digest content = config_.digester->Compute(id, BodyOf(proposed));
-  return configuration_.notary().Verify(id.origin, purpose, entry.life,
-                                        {id.seq.value(), content},
-                                        ReadSignature(trailer));
+  const bool is_own = id.origin == config_.self &&
+                      entry.life == proposals_.session() &&
+                      proposals_.Contains(id.seq, proposed);
+  if (!is_own &&
+      !configuration_.notary().Verify(
+          id.origin, purpose, entry.life,
+          {id.seq.value(), config_.digester->Compute(id, BodyOf(proposed))},
+          ReadSignature(trailer)))
+    return false;
+  return purpose != Purpose::kStampedWrite ||
+         ReviewBatch(id.origin, BodyOf(bytes)).is_permitted;
 }
 
 bool EntryValidator::IsAuthorized(NodeId changed, absl::string_view members,

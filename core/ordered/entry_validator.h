@@ -37,6 +37,8 @@ class EntryValidator {
 
   // Whether no correct node can have proposed this entry.
   bool IsMalformed(const sequence::Entry& entry) const;
+  // A member without a grant proposes nothing larger than a tick.
+  bool IsTooLargeForOrigin(const sequence::Entry& entry) const;
   // Whether the entry is well formed, and is the next one of its origin in a log
   // that ends with `sessions`.
   bool CanFollow(const sequence::Entry& entry,

@@ -231,7 +231,6 @@ void LeaderMonitor::MaybeWithdraw(Effects& effects) {
     return;
   }
   suspected_view_ = 0;
-  has_timed_out_ = false;
   node_.Send(node_.others(), GiveUp{0}, effects);
 }
 
@@ -292,6 +291,7 @@ void LeaderMonitor::BackOff() {
 }
 
 void LeaderMonitor::NoteCommit() {
+  if (!Suspects() && node_.now >= insists_until_) has_timed_out_ = false;
   RestartTimer();
   if (backoff_ > 0 && node_.now >= backoff_changed_at_ + kBackoffDecay) {
     --backoff_;
@@ -311,7 +311,6 @@ void LeaderMonitor::NoteViewInstalled(Effects& effects) {
   Start();
   pace_.NoteNewLeader(node_.now);
   if (views_.IsNormal() && std::exchange(suspected_view_, 0) != 0) {
-    has_timed_out_ = false;
     node_.Send(node_.others(), GiveUp{0}, effects);
   }
 }

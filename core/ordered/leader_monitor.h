@@ -78,6 +78,7 @@ class LeaderMonitor {
   // The view whose leader this node suspects, or 0.
   View suspected_view() const { return suspected_view_; }
   bool Suspects() const { return suspected_view_ == node_.view(); }
+  bool SuspectsByTimeout() const { return has_timed_out_ && Suspects(); }
   GiveUp Request() const;
   bool MustViewEnd() const { return node_.view() <= ended_view_; }
   bool IsLeaderSlow() const { return pace_.IsSlow(node_.now); }
@@ -191,7 +192,7 @@ class LeaderMonitor {
   Time installed_at_;
   uint32_t backoff_ = 0;  // The timeout is doubled this many times.
   Time backoff_changed_at_;
-  bool has_timed_out_ = false;  // That is why it suspects the leader.
+  bool has_timed_out_ = false;  // Recently, and in this view.
   Time insists_until_;
   NodeId transferee_;
   Time transfer_until_;

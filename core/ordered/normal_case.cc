@@ -300,8 +300,9 @@ void NormalCase::VerifySeals(Effects& effects) {
   }
   if (last == seals_.end()) return;
   if (!last->is_verified && !IsSignedByLeader(last->head)) {
+    // The leader itself has sent it, and could have any number of them written.
     seals_.erase(last);
-    return;
+    return monitor_.Abandon(effects);
   }
   last->is_verified = true;
   if (log_.VerifyUpTo(last->head.place.index, node_.validator)) return;

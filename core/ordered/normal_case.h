@@ -135,7 +135,8 @@ class NormalCase {
   };
 
   bool IsViewActive() const;
-  // Whether the leader has made this node write so many entries in vain that it gets to add no more.
+  // Whether the leader has made this node write so many entries in vain that it gets to add no
+  // more.
   bool HasWastedDisk() const {
     return node_.quorums().faults > 0 &&
            replaced_bytes_ > node_.config.ordered.fetch_bytes;

@@ -111,6 +111,20 @@ TEST_F(NormalCaseTest, AForgedSealGetsNoVoteAndAccusesNobody) {
   EXPECT_TRUE(effects_.faults.empty());
 }
 
+TEST_F(NormalCaseTest, ForgedSealsAreNotWrittenWithoutEnd) {
+  log_.Append(Opening(1), /*record=*/0);
+  const Payload forged(Signed(2, Purpose::kOrder, 1, Head()));
+  for (int i = 0; i < 20; ++i) {
+    normal_case_.HandleSeal(NodeId(1), Tell(Seal{1, 1}, {}, forged), effects_);
+    normal_case_.Advance(effects_);
+    normal_case_.Tick(effects_);
+    normal_case_.Tick(effects_);
+    Sync();
+  }
+  EXPECT_LE(node_.wal.durable_seals(), 2u);
+  EXPECT_TRUE(monitor_.Suspects());
+}
+
 TEST_F(NormalCaseTest, AnAbstentionOutlastsARestart) {
   normal_case_.Resume(/*abstains_in=*/1);
   AcceptEntries(1);

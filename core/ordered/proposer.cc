@@ -34,9 +34,12 @@ bool SeemsCongested(const NodeState& node) {
 // It backs off with the timeout, or a congested cluster would broadcast every write, and so stay
 // congested. The cap is for an origin that reaches the leader only through the others.
 Duration BroadcastDelay(const NodeState& node, const LeaderMonitor& monitor) {
-  return SeemsCongested(node) ? monitor.ExtendedTimeout() / 2
-                              : std::min(monitor.Timeout() / 2,
-                                         2 * node.config.raft.election_timeout);
+  // Its suspicion stands meanwhile, so the leader gains nothing from this doubling.
+  const Duration timeout =
+      monitor.Timeout() * (monitor.SuspectsByTimeout() ? 2 : 1);
+  return SeemsCongested(node)
+             ? std::max(timeout, monitor.ExtendedTimeout()) / 2
+             : std::min(timeout / 2, 2 * node.config.raft.election_timeout);
 }
 
 // Keeps the proposals from effects.send[first] on off the links that still carry earlier data.
@@ -51,6 +54,11 @@ void SpareBusyLinks(const NodeState& node, ptrdiff_t first, Effects& effects) {
       std::remove_if(begin, effects.send.end(),
                      [](const Envelope& each) { return each.to.empty(); }),
       effects.send.end());
+}
+
+bool IsOpening(const NodeState& node, NodeId origin) {
+  return node.log.entries().SessionOf(origin).life >
+         node.log.AppliedSession(origin).life;
 }
 
 std::string WithStamp(absl::string_view batch, WallTime time) {
@@ -150,6 +158,12 @@ void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
 
 // A proposal that is refused here is retried by its origin.
 void Proposer::Admit(Entry proposal, Effects& effects) {
+  const NodeId origin = proposal.instance.origin;
+  if (!proposal.IsWrite() && node_.HasProtocol2() && IsOpening(node_, origin)) {
+    Entry& next = openings_[origin];
+    if (proposal.life > next.life) next = std::move(proposal);
+    return;
+  }
   if (normal_case_.IsWindowFull() || !node_.wal.IsViewDurable()) return;
   if (proposal.IsWrite()) {
     // The last free space on a disk is reserved for the checkpoint.
@@ -213,6 +227,9 @@ bool Proposer::IsOrdered(const Entry& proposal) const {
 
 void Proposer::AdvanceHeld(Effects& effects) {
   held_.DropApplied();
+  for (auto& [origin, opening] : std::exchange(openings_, {})) {
+    if (node_.IsLeading()) Admit(std::move(opening), effects);
+  }
   if (node_.IsLeading()) return OrderHeld(effects);
   for (const NodeId origin : held_.origins().Without(node_.self())) {
     if (monitor_.forwarded().contains(origin)) continue;
@@ -426,6 +443,7 @@ void Proposer::RenewSession(uint32_t session) {
 
 void Proposer::NoteConfigurationStarted() {
   if (!node_.HasProtocol2()) return;
+  openings_.clear();
   const bool are_stamped = std::exchange(is_stamping_, true);
   queue_.Rewrite(
       [&](absl::string_view batch) {

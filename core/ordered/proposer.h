@@ -21,6 +21,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -73,7 +74,7 @@ class Proposer {
 
   void Fields(auto& archive) {
     archive(is_stamping_, renewals_, last_renewal_, broadcast_seq_,
-            last_ordered_);
+            last_ordered_, openings_);
   }
 
  private:
@@ -102,6 +103,9 @@ class Proposer {
   bool is_stamping_ = false;  // The pending writes are those of protocol 2.
   // Pending renewals that are not broadcast yet, and when they will be.
   std::deque<std::pair<Seq, Time>> renewals_;
+  // The leader orders one opening of an origin at a time, or they could fill the window. The
+  // highest one waits here, and then supersedes any other that a follower is timing.
+  std::map<NodeId, Entry> openings_;
   Seq last_renewal_;
   Seq broadcast_seq_;
   NodeId

@@ -22,6 +22,11 @@ constexpr uint64_t kPiecesFactor = 8;
 // A Byzantine leader that trickles entries delays a transfer by this many election timeouts.
 constexpr int kAwaitedTimeouts = 4;
 
+// A leader could raise its own round trip.
+Duration TypicalInterval(const NodeState& node) {
+  return node.RetryIntervalFor(node.TypicalVoter());
+}
+
 }  // namespace
 
 // Attestations overtake large entries. A checkpoint costs more than those, and hides the results
@@ -157,7 +162,7 @@ void StateTransfer::Verify(Effects& effects) {
   if (!download_.state.size.has_value()) return TryNextSource(effects);
   phase_ = Phase::kFetchingValues;
   values_.Start(source_, download_.attestation.index,
-                std::exchange(download_.pieces, {}), node_.RetryInterval());
+                std::exchange(download_.pieces, {}), TypicalInterval(node_));
 }
 
 void StateTransfer::Complete() {
@@ -184,7 +189,7 @@ bool StateTransfer::IsSourceSlow() const {
   const auto mebibytes = static_cast<int64_t>(received_bytes_ >> 20) + 1;
   return download_.state.size.has_value() &&
          (node_.now - source_since_) >> std::min<int>(slow_sources_, 30) >
-             mebibytes * kIntervalsPerMiB * node_.RetryInterval();
+             mebibytes * kIntervalsPerMiB * TypicalInterval(node_);
 }
 
 void StateTransfer::Retry(Effects& effects) {
@@ -201,7 +206,7 @@ void StateTransfer::Retry(Effects& effects) {
   }
   if (phase_ != Phase::kDownloading ||
       node_.peers.IsAnswering(source_, progress_at_, node_.now) ||
-      node_.now < progress_at_ + 2 * node_.RetryInterval()) {
+      node_.now < progress_at_ + 2 * TypicalInterval(node_)) {
     return;
   }
   if (++retries_ > kRetriesMax || !node_.peers.IsUp(source_)) {
@@ -214,8 +219,10 @@ void StateTransfer::CancelIfObsolete() {
   if (!IsActive() || IsWriting()) return;
   // The log may have been fetched meanwhile, and its sources may have dropped this checkpoint.
   if (download_.attestation.index <= node_.log.commit_index() ||
-      node_.log.Has(download_.state.place))
+      node_.log.Has(download_.state.place)) {
+    slow_sources_ = 0;
     Cancel();
+  }
 }
 
 void StateTransfer::Cancel() {

@@ -315,6 +315,14 @@ TEST(Recording, IsReplayedIdentically) {
   EXPECT_EQ(replayed.torn_bytes, 0u);
 }
 
+TEST(Recording, HoldsAMessageOfAnyOrigin) {
+  Recorded recorded;
+  recorded.Step(Receive{NodeId(1),
+                        {.kind = MessageKind::kEcho,
+                         .instance = {Epoch(1), NodeId(UINT32_MAX), Seq(1)}}});
+  EXPECT_EQ(Replay(recorded.recordings()[0], recorded.digester()).events, 1u);
+}
+
 TEST(Recording, SaysWhoseItIs) {
   Recorded recorded;
   const absl::StatusOr<RecordingReader> reader =

@@ -101,6 +101,7 @@ TEST_F(OperatorsWordTest, AGrantIsSignedOnlyAsItWasAskedFor) {
       {.verb = membership::Verb::kGrant, .name = "app", .grant = grant});
   const Members last = next_;
   agreed_.number = 1;
+  agreed_.members[5] = {.key = key_, .is_learner = true};
   next_ = ListWithGrant(last, NodeId(0), "app", grant);
   EXPECT_TRUE(IsSigned(asked));
   EXPECT_FALSE(IsSigned({"UPGRADE", "3"}));

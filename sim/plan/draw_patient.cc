@@ -1,5 +1,5 @@
-// Runs of minutes in which little fails but the Byzantine voters (adversary/ordered/pattern.h). They
-// have the timers of real nodes, and limits so small that a pattern can reach them.
+// Runs of minutes in which little fails but the Byzantine voters (adversary/ordered/pattern.h).
+// They have the timers of real nodes, and limits so small that a pattern can reach them.
 
 #include <cstdint>
 #include <initializer_list>

@@ -2,8 +2,8 @@
 // may sign.
 //
 // It draws a few moves, and repeats them until the healing, at one victim after another. Each move
-// is followed by a pause, or lasts until the victim suspects the leader. It also draws habits, which
-// change what its replica sends throughout the run.
+// is followed by a pause, or lasts until the victim suspects the leader. It also draws habits,
+// which change what its replica sends throughout the run.
 
 #ifndef DISTDB_SIM_ADVERSARY_ORDERED_PATTERN_H_
 #define DISTDB_SIM_ADVERSARY_ORDERED_PATTERN_H_
