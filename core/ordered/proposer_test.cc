@@ -61,6 +61,20 @@ TEST_F(ProposerTest, NoOtherSessionRestartsTheTimerOfAWatchedProposal) {
   }
 }
 
+TEST_F(ProposerTest, AWriteThatIsAppliedBetweenTwoSessionsLeavesTheWindow) {
+  const InstanceId id =
+      proposer_.Propose(Payload(testing::PutPayload("k", "v")), effects_);
+  const Entry write{0, 1, id, effects_.send.back().message.payload};
+  proposer_.RenewSession(2);
+  for (const Entry& entry :
+       {write, Entry{0, 2, {Epoch(1)}, proposer_.Opening()}}) {
+    Apply(entry);
+    proposer_.NoteApplied(&entry);
+  }
+  EXPECT_TRUE(node_.proposals.is_open());
+  EXPECT_FALSE(node_.proposals.IsWaiting());
+}
+
 TEST_F(ProposerTest, TheOpeningOfAnotherProcessOpensNoSession) {
   node_.proposals.Renew(1, node_.now);
   const Entry other{0, 1, {Epoch(1)}, Opening(1).payload};

@@ -58,6 +58,8 @@ ProposalQueue::SessionChange ProposalQueue::Reconcile(
   is_open_ = applied.life == session_ && is_own_opening();
   if (is_open_) {
     next_seq_ = std::max(next_seq_, applied.seq + 1);
+    // These were applied while no session was open, and may fill the window.
+    Complete(applied.seq);
     return SessionChange::kOpened;
   }
   return applied.life >= session_ ? SessionChange::kSuperseded
