@@ -19,9 +19,6 @@ size_t MemoryOfKeys(const Store& store) {
   return store.snapshot_bytes() + store.live_keys() * kIndexBytes;
 }
 
-}  // namespace
-namespace {
-
 // Keys are looked up in a table that fits no cache: so far ahead of its turn
 // each is asked for.
 constexpr size_t kPrefetched = 8;

@@ -3,6 +3,7 @@
 
 import base64
 import json
+import re
 import subprocess
 import unittest
 import urllib.request
@@ -10,6 +11,7 @@ import urllib.request
 from etcd_servers import PATIENCE, Distdb
 
 KEYS = 55
+MEMORY_MAX = 64 << 20
 VALUE = base64.b64encode(b'v' * 900_000).decode()
 
 
@@ -17,7 +19,7 @@ class WithLittleMemory(Distdb):
 
     def prepare(self):
         super().prepare()
-        self.configure(0, f'memory_max: {64 << 20}\n')
+        self.configure(0, f'memory_max: {MEMORY_MAX}\n')
 
 
 class SlowReaderTest(unittest.TestCase):
@@ -45,6 +47,11 @@ class SlowReaderTest(unittest.TestCase):
             self.assertEqual(self.redis('SET', 'key', 'value'), 'OK')
             keys = json.load(response)['responses'][0]['response_range']['kvs']
             self.assertEqual([key['value'] for key in keys], [VALUE] * KEYS)
+
+    def test_completing_one_early_leaves_memory_for_the_others(self):
+        while self.responses[0].read(256 << 10):
+            used = re.search(r'used_memory:(\d+)', self.redis('INFO', 'memory'))
+            self.assertLess(int(used[1]), 0.82 * MEMORY_MAX)
 
 
 if __name__ == '__main__':

@@ -41,6 +41,8 @@ constexpr Duration kAwaitMax = 5 * kSecond;
 // Responses that would otherwise fail may take half of the memory that a node leaves beside
 // memory_max (node/config/memory_limit.h).
 constexpr uint64_t kBufferedPercent = 150;
+// Other responses stay well below the level at which stalled clients lose theirs.
+constexpr uint64_t kSparePercent = kMemoryScarcePercent - 20;
 
 // Under grants: this node, and the other endpoints of its grant.
 std::optional<NodeSet> TrustedByClients(const LocalReplica& local) {
@@ -213,8 +215,7 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   etcd.has_grants = [this] { return local_.replica().grants() != nullptr; };
   etcd.has_room = [this] { return UnsentBytes() <= UnsentBytesMax(); };
   etcd.may_buffer = [this](size_t bytes, bool only_spare) {
-    const uint64_t percent =
-        only_spare ? kMemoryScarcePercent : kBufferedPercent;
+    const uint64_t percent = only_spare ? kSparePercent : kBufferedPercent;
     return local_.memory().used() + bytes <
            backend_.MemoryMax() / 100 * percent;
   };
