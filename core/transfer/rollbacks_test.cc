@@ -48,15 +48,25 @@ class RollbacksTest : public ::testing::Test {
     Write(1, "new", 2 * kOldKeys);
     ResumeWithoutPayloads();
   }
+  static bool IsScrub(const testing::InFlight& sent) {
+    return sent.from == 0 && sent.message.kind == MessageKind::kCompare &&
+           TopicOf(sent.message.instance.seq) == Topic::kScrub;
+  }
+  static bool IsPayload(const testing::InFlight& sent) {
+    return sent.to == 0 && (sent.message.kind == MessageKind::kSend ||
+                            sent.message.kind == MessageKind::kPayload);
+  }
+  // The state transfer comes before the scrub can notice anything.
   void ResumeWithoutPayloads() {
     cluster_.DropWhere([](const testing::InFlight& sent) {
-      return sent.to == 0 && (sent.message.kind == MessageKind::kSend ||
-                              sent.message.kind == MessageKind::kPayload);
+      return IsPayload(sent) || IsScrub(sent);
     });
     if (!cluster_.alive(0)) cluster_.Restart(0);
     Write(1, "last", 1);
     cluster_.Run();
     EXPECT_EQ(cluster_.Get(0, "last0"), "v");
+    cluster_.DropWhere(IsPayload);
+    cluster_.Run();
   }
   void DeleteSomeKeys(int node = 1) {
     for (const char* key : {"x", "y", "z"})
@@ -176,10 +186,7 @@ TEST_F(RollbacksTest, NorDoesOneWhoseScrubHasNotReachedTheLostKeys) {
   cluster_.Crash(0);
   Wipe({1, 2, 3});
   Write(1, "new", kOldKeys);
-  cluster_.DropWhere([](const testing::InFlight& sent) {
-    return sent.from == 0 && sent.message.kind == MessageKind::kCompare &&
-           TopicOf(sent.message.instance.seq) == Topic::kScrub;
-  });
+  cluster_.DropWhere(IsScrub);
   cluster_.Restart(0);
   DeleteElsewhereAndOvertake();
   ExpectOldKeys();

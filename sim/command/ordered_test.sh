@@ -43,15 +43,16 @@ echo "== tampering breaks nothing, unless a check inside a signed proof is missi
 
 echo "== a known limit is counted apart, and --claim makes it a failure"
 # Such runs are too rare to search for here. The scenarios ordered_limit_* show the limits.
-seed=60472696
-known=$("$sim" fuzz --mode=ordered --protocol=1 --first_seed=$seed --seeds=1)
-claimed=$("$sim" replay --mode=ordered --protocol=1 --seed=$seed --claim=FetchBound) || true
-if [[ $known != *'known limit in 1: FetchBound'* && $claimed == *'result=held' ]]; then
-  echo "seed $seed is stale; take one that a campaign lists for the known limit FetchBound" >&2
+seed=51
+shape=(--mode=ordered --protocol=1 --nodes=4 --liars=f)
+known=$("$sim" fuzz "${shape[@]}" --first_seed=$seed --seeds=1)
+claimed=$("$sim" replay "${shape[@]}" --seed=$seed --claim=NoEarlyExpiry) || true
+if [[ $known != *'known limit in 1: NoEarlyExpiry'* && $claimed == *'result=held' ]]; then
+  echo "seed $seed is stale; take one that a campaign lists for the known limit NoEarlyExpiry" >&2
   exit 1
 fi
-[[ $known == *'known limit in 1: FetchBound in ordered'*'--claim=FetchBound'*' failed=0 '* ]]
-[[ $claimed == *'result=violated:FetchBound' ]]
+[[ $known == *'known limit in 1: NoEarlyExpiry in ordered'*'--claim=NoEarlyExpiry'*' failed=0 '* ]]
+[[ $claimed == *'result=violated:NoEarlyExpiry' ]]
 
 echo "== a transcript shows what the adversary changed"
 for seed in {1..50}; do
