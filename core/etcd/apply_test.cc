@@ -119,13 +119,8 @@ TEST_F(ApplyDeathTest, AnOlderVersionThatHasRottedIsNeitherReadNorSaved) {
   const auto save = [&] {
     for (bool last = false; !last;) EncodeSnapshot(store_, last, 65'536);
   };
-  const void* const places[] = {
-      change.before->value.view().inline_bytes().data(),
-      change.key.data(),
-      &change.revision,
-      &change.before->lineage.lease,
-      &change.deletes,
-      &change.next};
+  const void* const places[] = {change.before->value.inline_bytes().data(),
+                                change.key.data()};
   ValueReader reader;
   for (const void* const place : places) {
     char& byte = *static_cast<char*>(const_cast<void*>(place));

@@ -36,8 +36,8 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
   };
   const bool is_past = revision != history.now();
   if (keys.IsOne()) {
-    if (const auto* change =
-            is_past ? history.FirstAfter(keys.key, revision) : nullptr) {
+    if (const auto change =
+            is_past ? history.FirstAfter(keys.key, revision) : std::nullopt) {
       visit_change(*change);
     } else if (const auto item = entries.FindItem(keys.key)) {
       visit_entry(*item, [] {});
@@ -46,9 +46,9 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
   }
   VisitKeysSince(store, keys.key, revision, [&](const KeySince& each) {
     if (keys.IsBefore(each.key)) return false;
-    if (const auto* change = each.is_unchanged
-                                 ? nullptr
-                                 : history.FirstAfter(each.key, revision))
+    if (const auto change = each.is_unchanged
+                                ? std::nullopt
+                                : history.FirstAfter(each.key, revision))
       return visit_change(*change);
     return each.item.has_value()
                ? visit_entry(*each.item, [&] { each.at.CheckLong(); })
@@ -66,14 +66,13 @@ void VisitOverlaid(const KeyRange& keys, Revision revision,
       later < history.end() ? history.At(later).offset : UINT64_MAX;
   VisitAt(keys, revision, store,
           [&](absl::string_view key, const KeyValueView* kv, auto check) {
-            const KeyHistory::Change* const change =
-                history.FirstAfter(key, revision);
-            if (change == nullptr || change->offset >= later_offset)
+            const auto change = history.FirstAfter(key, revision);
+            if (!change.has_value() || change->offset >= later_offset)
               return visit(key, kv, check);
             if (change->deletes) return visit(key, nullptr, [] {});
             bool goes_on = true;
             VisitAt(
-                {change->key, ""}, change->revision, store,
+                {std::string(change->key), ""}, change->revision, store,
                 [&](auto... written) { return goes_on = visit(written...); });
             return goes_on;
           });

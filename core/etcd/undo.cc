@@ -96,10 +96,11 @@ class UndoPlanner {
     if (after_to == after_from) return std::nullopt;
     // Unlike Store::Find this has keys that have expired, until their delete is in the history.
     const EntryPtr entry = store_.entries().Find(key);
-    const KeyContent wanted = ContentBefore(*after_to);
+    const KeyHistory& history = *store_.history();
+    const KeyContent wanted = ContentBefore(history.At(after_to));
     const KeyContent current = ContentOf(entry);
     const KeyContent base =
-        after_from == nullptr ? current : ContentBefore(*after_from);
+        after_from == 0 ? current : ContentBefore(history.At(after_from));
     work_ +=
         std::max({ValueBytes(wanted), ValueBytes(current), ValueBytes(base)});
     if (AreSame(base, wanted, reader_)) return std::nullopt;
@@ -108,7 +109,7 @@ class UndoPlanner {
                   .action = !wanted.has_value() ? UndoStep::Action::kDelete
                             : base.has_value()  ? UndoStep::Action::kRestore
                                                 : UndoStep::Action::kRecreate};
-    if (after_from != nullptr) {
+    if (after_from != 0) {
       step.state = AreSame(current, wanted, reader_)
                        ? UndoStep::State::kAlreadyDone
                        : UndoStep::State::kConflict;
@@ -152,17 +153,16 @@ class UndoPlanner {
   }
 
   // KeyHistory::FirstAfter for both revisions, in one walk that counts as work: a key may have
-  // very many changes.
-  std::pair<const KeyHistory::Change*, const KeyHistory::Change*>
-  FirstChangesAfter(uint64_t last) {
+  // very many changes. Returns their numbers, or 0 for none.
+  std::pair<uint64_t, uint64_t> FirstChangesAfter(uint64_t last) {
     const KeyHistory& history = *store_.history();
-    const KeyHistory::Change* after_to = nullptr;
-    const KeyHistory::Change* after_from = nullptr;
+    uint64_t after_to = 0;
+    uint64_t after_from = 0;
     for (uint64_t number = last; number >= history.first();) {
       const KeyHistory::Change& change = history.At(number);
       if (change.revision <= undo_.to) break;
-      after_to = &change;
-      if (change.revision > undo_.from) after_from = &change;
+      after_to = number;
+      if (change.revision > undo_.from) after_from = number;
       number = change.previous;
       work_ += kUndoVisitCost;
     }
@@ -231,10 +231,11 @@ UndoStep::State StateAfter(const Answer& answer, const std::string& key,
   if (std::get<TxnAnswer>(answer.is).succeeded) return UndoStep::State::kDone;
   // An earlier attempt, whose answer was lost, may have committed just before this one.
   const KeyHistory& history = *store.history();
-  const KeyHistory::Change* const first =
-      undo.to < history.intact() ? nullptr : history.FirstAfter(key, undo.to);
+  const auto first = undo.to < history.intact()
+                         ? std::nullopt
+                         : history.FirstAfter(key, undo.to);
   ValueReader reader;
-  return first != nullptr &&
+  return first.has_value() &&
                  AreSame(ContentBefore(*first),
                          ContentOf(store.entries().Find(key)), reader)
              ? UndoStep::State::kAlreadyDone

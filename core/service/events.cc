@@ -16,7 +16,7 @@ EventView ViewEvent(const KeyHistory::Change& change, bool prev_kv,
     const Entry entry = *store.entries().Find(change.key);
     event.kv = {change.key, entry.value, LineageOf(entry)};
   } else {
-    const KeyHistory::Version& after = *store.history()->At(change.next).before;
+    const KeyVersionView after = *store.history()->At(change.next).before;
     event.kv = {change.key, after.value, after.lineage};
   }
   if (prev_kv && change.before.has_value())

@@ -74,7 +74,7 @@ void LargeRevision::Measure(uint64_t base, size_t slice_bytes) {
 
 absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
   const Store& store = pace_.store();
-  std::vector<const KeyHistory::Change*> changes;
+  std::vector<KeyHistory::Change> changes;
   std::vector<Value> stored;
   size_t bytes = 0;
   uint64_t next = next_;
@@ -87,7 +87,7 @@ absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
     work += kFramingBytes + event_bytes;
     if (work > slice_bytes && !changes.empty()) break;
     bytes += event_bytes;
-    changes.push_back(&change);
+    changes.push_back(change);
     if (event.kv.value.is_stored()) stored.push_back(event.kv.value.stored());
     if (event.previous.has_value() && event.previous->value.is_stored())
       stored.push_back(event.previous->value.stored());
@@ -101,8 +101,8 @@ absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
 
   WatchUpdate update{.id = watch_.id};
   ValueReader reader;
-  for (const KeyHistory::Change* const change : changes)
-    update.events.push_back(CopyEvent(*change, watch_.prev_kv, store, reader));
+  for (const KeyHistory::Change& change : changes)
+    update.events.push_back(CopyEvent(change, watch_.prev_kv, store, reader));
   if (!reader.ok()) return reader.status();
   bytes_left_ -= bytes;
   if (watch_.fragment) {

@@ -134,7 +134,7 @@ std::optional<uint64_t> MemoryGate::ReliefPercent(size_t added_memory,
   constexpr size_t kWorthDiskBytes = 16 << 20;
   // Compacting stored values frees no memory.
   const KeyHistory& history = *store_->history();
-  const size_t in_memory = history.MemoryBytes() + added_memory;
+  const size_t in_memory = history.HeapBytes() + added_memory;
   if (in_memory <= max / 32 &&
       (history.bytes() <= kWorthDiskBytes || !ShortOfDisk().has_value()))
     return std::nullopt;

@@ -136,11 +136,11 @@ bool ParseOther(EntryKind kind, const Version& head, absl::string_view key,
   const uint64_t first = head.timestamp.value();
   const uint64_t second = head.seq.value();
   if (kind == EntryKind::kChange || kind == EntryKind::kCreation) {
-    std::optional<KeyHistory::Version> before;
+    std::optional<KeyVersionView> before;
     if (kind == EntryKind::kChange) before = {value, ReadLineage(reader)};
     if (!reader.ok() || head.index > 1) return false;
     if (store != nullptr) {
-      store->RestoreChange(first, key, head.index == 1, std::move(before));
+      store->RestoreChange(first, key, head.index == 1, before);
     }
     return true;
   }

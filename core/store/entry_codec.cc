@@ -101,7 +101,7 @@ void AppendChange(std::string& out, const KeyHistory::Change& change,
                   std::vector<Value>* values) {
   change.CheckValue();
   const bool was_there = change.before.has_value();
-  const ValueView value = was_there ? change.before->value.view() : ValueView();
+  const ValueView value = was_there ? change.before->value : ValueView();
   const EntryKind kind = was_there ? EntryKind::kChange : EntryKind::kCreation;
   AppendHead(out, change.revision, 0, change.deletes ? 1 : 0,
              KindFor(value, values, kind), change.key);

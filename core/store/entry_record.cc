@@ -12,6 +12,7 @@
 
 #include "core/check.h"
 #include "core/log/crc32c.h"
+#include "core/store/varint.h"
 
 namespace distdb {
 namespace {
@@ -36,17 +37,17 @@ size_t RoomOfLineage(size_t size) {
   return size == 0 ? 0 : std::max(size, kUsualBytes);
 }
 
-// A lineage in as few bytes as its numbers need: seven bits of each in a byte, and the top one
-// says that more follow. Most keys were created not long before their last write.
+// A lineage as varints. Most keys were created not long before their last write.
 class PackedLineage {
  public:
   explicit PackedLineage(const std::optional<Lineage>& lineage) {
     if (!lineage.has_value()) return;
-    size_ = 1;
-    Append(lineage->mod_revision);
-    Append(lineage->mod_revision - lineage->create_revision);
-    Append(lineage->version);
-    Append(static_cast<uint64_t>(lineage->lease));
+    char* to = bytes_ + 1;
+    WriteVarint(lineage->mod_revision, to);
+    WriteVarint(lineage->mod_revision - lineage->create_revision, to);
+    WriteVarint(lineage->version, to);
+    WriteVarint(static_cast<uint64_t>(lineage->lease), to);
+    size_ = static_cast<size_t>(to - bytes_);
     bytes_[0] = static_cast<char>(size_);
   }
 
@@ -56,34 +57,16 @@ class PackedLineage {
   static Lineage Read(const char* from) {
     ++from;
     Lineage lineage;
-    lineage.mod_revision = ReadNumber(from);
-    lineage.create_revision = lineage.mod_revision - ReadNumber(from);
-    lineage.version = ReadNumber(from);
-    lineage.lease = static_cast<int64_t>(ReadNumber(from));
+    lineage.mod_revision = ReadVarint(from);
+    lineage.create_revision = lineage.mod_revision - ReadVarint(from);
+    lineage.version = ReadVarint(from);
+    lineage.lease = static_cast<int64_t>(ReadVarint(from));
     return lineage;
   }
 
  private:
-  static constexpr uint8_t kMore = 0x80;
-  static constexpr size_t kNumberBytesMax = 10;
-
-  void Append(uint64_t number) {
-    for (; number >= kMore; number >>= 7) {
-      bytes_[size_++] = static_cast<char>(number | kMore);
-    }
-    bytes_[size_++] = static_cast<char>(number);
-  }
-  static uint64_t ReadNumber(const char*& from) {
-    uint64_t number = 0;
-    for (int shift = 0;; shift += 7) {
-      const auto byte = static_cast<uint8_t>(*from++);
-      number |= uint64_t{byte & (kMore - 1U)} << shift;
-      if (byte < kMore) return number;
-    }
-  }
-
   size_t size_ = 0;
-  char bytes_[1 + 4 * kNumberBytesMax];
+  char bytes_[1 + 4 * kVarintBytesMax];
 };
 
 }  // namespace

@@ -1,12 +1,10 @@
 #include "core/store/history.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "core/check.h"
 #include "core/knob.h"
-#include "core/log/crc32c.h"
 #include "core/store/clocks.h"
 #include "core/store/entry_codec.h"
 #include "core/store/entry_record.h"
@@ -14,68 +12,38 @@
 namespace distdb {
 namespace {
 
-uint32_t ChecksumOf(const KeyHistory::Change& change) {
-  const bool was_there = change.before.has_value();
-  const Lineage lineage = was_there ? change.before->lineage : Lineage();
-  const uint64_t numbers[] = {
-      change.revision,         uint64_t{change.deletes} << 1 | was_there,
-      change.previous,         change.next,
-      lineage.create_revision, lineage.mod_revision,
-      lineage.version,         static_cast<uint64_t>(lineage.lease)};
-  return ExtendCrc32c(
-      Crc32c({reinterpret_cast<const char*>(numbers), sizeof(numbers)}),
-      change.key);
-}
+// A change as a recording has it.
+struct RecordedChange {
+  Revision revision = 0;
+  std::string key;
+  bool deletes = false;
+  std::optional<KeyHistory::Version> before;
+  uint64_t previous = 0;
+  uint64_t next = 0;
 
-uint32_t ValueChecksumOf(const KeyHistory::Change& change) {
-  if (!change.before.has_value()) return 0;
-  const ValueView value = change.before->value;
-  return value.is_stored() ? ExtendByHandle(0, value.stored())
-                           : Crc32c(value.inline_bytes());
-}
+  void Fields(auto& archive) {
+    archive(revision, key, deletes, before, previous, next);
+  }
+};
 
-void SetChecksums(KeyHistory::Change& change) {
-  change.checksum = ChecksumOf(change);
-  change.value_checksum = ValueChecksumOf(change);
+// As std::partition_point, over the numbers from `low` to before `high`.
+uint64_t PartitionPoint(uint64_t low, uint64_t high, auto is_early) {
+  while (low < high) {
+    const uint64_t middle = low + (high - low) / 2;
+    if (is_early(middle)) {
+      low = middle + 1;
+    } else {
+      high = middle;
+    }
+  }
+  return low;
 }
 
 }  // namespace
 
-void KeyHistory::Change::CheckValue() const {
-  DISTDB_CHECK(value_checksum == ValueChecksumOf(*this), kMemoryHolds);
-}
-
-const KeyHistory::Change& KeyHistory::At(uint64_t number) const {
-  DISTDB_CHECK(number - first_ < changes_.size(), kMemoryHolds);
-  const Change& change = changes_[number - first_];
-  DISTDB_CHECK(change.checksum == ChecksumOf(change), kMemoryHolds);
-  return change;
-}
-
-template <typename Alter>
-void KeyHistory::Amend(uint64_t number, Alter alter) {
-  At(number);  // A new checksum would hide what has rotted.
-  Change& change = changes_[number - first_];
-  alter(change);
-  change.checksum = ChecksumOf(change);
-}
-
-void KeyHistory::Count(uint64_t number) {
-  Change& change = changes_[number - first_];
-  const bool was_there = change.before.has_value();
-  change.offset = end_offset_;
-  end_offset_ += kChangeBytes + 2 * change.key.size() +
-                 (was_there ? change.before->value.size() : 0);
-  change.snapshot_offset = end_snapshot_offset_;
-  end_snapshot_offset_ +=
-      kEntryBytesMin + kLineageBytes + 2 * change.key.size() +
-      (was_there ? BytesInSnapshot(change.before->value) : 0);
-  if (was_there == change.deletes) NoteGrowth(number, was_there ? -1 : 1);
-}
-
 void KeyHistory::NoteGrowth(uint64_t number, int delta) {
   growth_.Add(number, delta, [this](uint64_t each) -> absl::string_view {
-    return changes_[each - first_].key;
+    return changes_.KeyOf(each);
   });
 }
 
@@ -84,7 +52,7 @@ int64_t KeyHistory::GrowthSince(Revision revision, absl::string_view start,
   if (revision == now_) return 0;
   return growth_.Since(FirstOf(revision + 1), start, end,
                        [this](uint64_t each) -> absl::string_view {
-                         return changes_[each - first_].key;
+                         return changes_.KeyOf(each);
                        });
 }
 
@@ -114,7 +82,7 @@ KeyHistory KeyHistory::CopyFrom(Revision revision) const {
   revision = std::max(revision, intact_);
   KeyHistory copy;
   for (uint64_t number = FirstOf(revision); number != end(); ++number) {
-    const Change& change = At(number);
+    const Change change = At(number);
     change.CheckValue();
     copy.Restore(change.revision, change.key, change.deletes, change.before);
   }
@@ -136,12 +104,14 @@ uint64_t KeyHistory::Open(absl::string_view key) {
     return 0;
   }
   const uint64_t last = LastOf(key);
-  return last != 0 && At(last).revision == now_ ? last : 0;
+  return newest_revision_ == now_ && last >= newest_first_ ? last : 0;
 }
 
 auto KeyHistory::IsLastOf(absl::string_view key, size_t hash) const {
   return [this, key, hash](const Last& each) {
-    return each.hash == hash && At(each.number).key == key;
+    // Another key with the same hash is probably corrupted, which At detects.
+    return each.hash == hash &&
+           (changes_.KeyOf(each.number) == key || At(each.number).key == key);
   };
 }
 
@@ -160,21 +130,27 @@ uint64_t KeyHistory::SetLast(absl::string_view key, uint64_t number) {
 
 void KeyHistory::Add(Change change) {
   const uint64_t number = end();
-  change.time = entry_time_;
-  change.previous = SetLast(change.key, number);
-  if (change.previous != 0) {
-    Amend(change.previous, [&](Change& earlier) {
-      earlier.next = number;
-      if (earlier.deletes) deleted_.erase(change.key);
-    });
+  const bool was_there = change.before.has_value();
+  if (const uint64_t last = SetLast(change.key, number); last != 0) {
+    change.previous = last;
+    if (!was_there) deleted_.erase(change.key);
   }
-  if (change.deletes) deleted_.insert(change.key);
-  SetChecksums(change);
-  changes_.push_back(std::move(change));
-  Count(number);
+  if (change.deletes) deleted_.emplace(change.key);
+  if (std::exchange(newest_revision_, change.revision) != change.revision)
+    newest_first_ = number;
+  change.offset = end_offset_;
+  end_offset_ += kChangeBytes + 2 * change.key.size() +
+                 (was_there ? change.before->value.size() : 0);
+  change.snapshot_offset = end_snapshot_offset_;
+  end_snapshot_offset_ +=
+      kEntryBytesMin + kLineageBytes + 2 * change.key.size() +
+      (was_there ? BytesInSnapshot(change.before->value) : 0);
+  changes_.PushBack(change);
+  if (was_there == change.deletes) NoteGrowth(number, was_there ? -1 : 1);
 }
 
-Lineage KeyHistory::Put(absl::string_view key, std::optional<Version> before,
+Lineage KeyHistory::Put(absl::string_view key,
+                        const std::optional<KeyVersionView>& before,
                         int64_t lease) {
   const uint64_t open = Open(key);
   Lineage lineage{.create_revision = now_,
@@ -187,28 +163,27 @@ Lineage KeyHistory::Put(absl::string_view key, std::optional<Version> before,
     lineage.version = before->lineage.version + (open == 0 ? 1 : 0);
   }
   if (open != 0) {
-    Amend(open, [](Change& change) { change.deletes = false; });
+    changes_.SetDeletes(open, false);
     if (!before.has_value()) NoteGrowth(open, 1);
     deleted_.erase(key);
   } else {
-    Add({.revision = now_,
-         .key = std::string(key),
-         .before = std::move(before)});
+    Add({.revision = now_, .key = key, .before = before, .time = entry_time_});
   }
   return lineage;
 }
 
-void KeyHistory::Delete(absl::string_view key, Version before) {
+void KeyHistory::Delete(absl::string_view key, const KeyVersionView& before) {
   const uint64_t open = Open(key);
   if (open != 0) {
-    Amend(open, [](Change& change) { change.deletes = true; });
+    changes_.SetDeletes(open, true);
     NoteGrowth(open, -1);
     deleted_.emplace(key);
   } else {
     Add({.revision = now_,
-         .key = std::string(key),
+         .key = key,
          .deletes = true,
-         .before = std::move(before)});
+         .before = before,
+         .time = entry_time_});
   }
 }
 
@@ -237,82 +212,108 @@ void KeyHistory::SkipRevision() {
 void KeyHistory::FreeCompacted(uint64_t before) {
   for (size_t i = 0;
        i < Lowered(Knob::kFreedChanges, kFreedMax) && HasCompacted(); ++i) {
-    if (first_ >= before) break;
-    if (const Change& change = At(first_); change.next == 0) {
+    if (first() >= before) break;
+    const Change change = At(first());
+    if (change.next == 0) {
       const bool was_last = last_.Erase(
           HashOfKey(change.key),
-          [this](const Last& each) { return each.number == first_; });
+          [this](const Last& each) { return each.number == first(); });
       DISTDB_CHECK(was_last, kMemoryHolds);
       if (change.deletes) deleted_.erase(change.key);
     }
-    intact_ = std::max(intact_, changes_.front().revision + 1);
-    changes_.pop_front();
-    ++first_;
+    intact_ = std::max(intact_, change.revision + 1);
+    changes_.PopFront();
   }
-  growth_.DropBefore(first_);
+  growth_.DropBefore(first());
 }
 
 void KeyHistory::FreeLongValues(uint64_t first) {
-  next_long_ = std::max({next_long_, first, first_});
+  next_long_ = std::max({next_long_, first, changes_.first()});
   const uint64_t added =
       end_offset_ - std::exchange(paced_offset_, end_offset_);
   const uint64_t stop =
       std::min(end(), next_long_ + 1 + 2 * added / kChangeBytes);
-  for (; next_long_ < stop && At(next_long_).revision < FirstNeeded();
+  for (; next_long_ < stop && changes_.RevisionOf(next_long_) < FirstNeeded();
        ++next_long_) {
-    Change& change = changes_[next_long_ - first_];
+    const Change change = At(next_long_);
     if (change.before.has_value() &&
-        change.before->value.view().inline_bytes().size() >=
+        change.before->value.inline_bytes().size() >=
             Lowered(Knob::kLongValueBytes, kLongBytes)) {
       intact_ = std::max(intact_, change.revision + 1);
-      change.before->value.Clear();
-      change.value_checksum = ValueChecksumOf(change);
+      changes_.FreeValue(next_long_);
     }
   }
 }
 
-const KeyHistory::Change* KeyHistory::FirstAfter(absl::string_view key,
-                                                 Revision revision) const {
-  const Change* found = nullptr;
-  for (uint64_t number = LastOf(key); number != 0 && number >= first_;) {
-    const Change& change = At(number);
+std::optional<KeyChange> KeyHistory::FirstAfter(absl::string_view key,
+                                                Revision revision) const {
+  std::optional<Change> found;
+  for (uint64_t number = LastOf(key); number != 0 && number >= first();) {
+    const Change change = At(number);
     DISTDB_CHECK(change.key == key, kMemoryHolds);
     if (change.revision <= revision) break;
-    found = &change;
+    found = change;
     number = change.previous;
   }
   return found;
 }
 
 uint64_t KeyHistory::FirstOf(Revision revision) const {
-  if (changes_.empty() || changes_.front().revision >= revision) return first_;
-  const auto found = std::partition_point(
-      changes_.begin(), changes_.end(),
-      [&](const Change& c) { return c.revision < revision; });
-  return first_ + static_cast<uint64_t>(found - changes_.begin());
+  if (changes_.empty() || revision > newest_revision_) return end();
+  if (changes_.RevisionOf(first()) >= revision) return first();
+  if (revision == newest_revision_) return newest_first_;
+  return PartitionPoint(first(), end(), [&](uint64_t number) {
+    return changes_.RevisionOf(number) < revision;
+  });
 }
 
-void KeyHistory::Restore(Revision revision, std::string key, bool deletes,
-                         std::optional<Version> before) {
+void KeyHistory::Restore(Revision revision, absl::string_view key, bool deletes,
+                         const std::optional<KeyVersionView>& before) {
   Add({.revision = revision,
-       .key = std::move(key),
+       .key = key,
        .deletes = deletes,
-       .before = std::move(before)});
+       .before = before,
+       .time = entry_time_});
 }
 
-void KeyHistory::CountAll() {
-  intact_ = compacted_;
-  for (Change& change : changes_) SetChecksums(change);
+void KeyHistory::Fields(FieldWriter& writer) const {
+  writer(now_, compacted_, is_open_, first(), next_long_,
+         static_cast<uint32_t>(end() - first()));
+  for (uint64_t number = first(); number != end(); ++number) {
+    const Change change = At(number);
+    std::optional<Version> before;
+    if (change.before.has_value())
+      before = {change.before->value, change.before->lineage};
+    writer(RecordedChange{change.revision, std::string(change.key),
+                          change.deletes, std::move(before), change.previous,
+                          change.next});
+  }
+  writer(marks_, retention_);
+}
+
+void KeyHistory::Fields(FieldReader& reader) {
+  uint64_t first = 0;
+  uint32_t count = 0;
+  reader(now_, compacted_, is_open_, first, next_long_, count);
+  if (first == 0 || first > KeyGrowth::kChangesMax - count)
+    return reader.Fail();
+  changes_ = PackedChanges(first);
+  newest_revision_ = 0;
   last_ = {};
   deleted_.clear();
   growth_ = KeyGrowth();
-  for (uint64_t number = first_; number != end(); ++number) {
-    const Change& change = At(number);
-    SetLast(change.key, number);
-    if (change.deletes && change.next == 0) deleted_.insert(change.key);
-    Count(number);
+  for (; count > 0; --count) {
+    RecordedChange change;
+    reader(change);
+    if (!reader.ok()) return;
+    Add({.revision = change.revision,
+         .key = change.key,
+         .deletes = change.deletes,
+         .before = change.before,
+         .previous = change.previous < first ? change.previous : 0});
   }
-  compacted_offset_ = OffsetOf(compacted_);
+  reader(marks_, retention_);
+  RestoreRevisions(now_, compacted_);
 }
 
 size_t KeyHistory::SnapshotBytes() const {
@@ -341,13 +342,12 @@ uint64_t KeyHistory::OffsetOf(Revision revision) const {
 }
 
 Revision KeyHistory::FirstWithin(size_t bytes) const {
-  const auto kept = std::partition_point(
-      changes_.begin(), changes_.end(), [&](const Change& change) {
-        return end_offset_ - change.offset > bytes;
-      });
-  return kept == changes_.begin()
+  const uint64_t kept = PartitionPoint(first(), end(), [&](uint64_t number) {
+    return end_offset_ - changes_.OffsetOf(number) > bytes;
+  });
+  return kept == first()
              ? compacted_
-             : std::max(compacted_, std::prev(kept)->revision + 1);
+             : std::max(compacted_, changes_.RevisionOf(kept - 1) + 1);
 }
 
 size_t KeyHistory::RoomKeeping(Revision revision) const {
@@ -382,12 +382,12 @@ void KeyHistory::SetEntryTime(int64_t time) {
 
 KeyHistory::Bounds KeyHistory::RevisionsAt(int64_t time) const {
   Bounds bounds{.low = now_};
-  for (const Change& change : changes_) {
-    if (change.revision < compacted_) continue;
-    if (change.time > time)
-      bounds.low = std::min(bounds.low, change.revision - 1);
-    if (change.time <= time - kClocksApartMax / kMillisecond)
-      bounds.high = change.revision;
+  for (uint64_t number = FirstOf(compacted_); number != end(); ++number) {
+    const Revision revision = changes_.RevisionOf(number);
+    const int64_t changed_at = changes_.TimeOf(number);
+    if (changed_at > time) bounds.low = std::min(bounds.low, revision - 1);
+    if (changed_at <= time - kClocksApartMax / kMillisecond)
+      bounds.high = revision;
   }
   bounds.high = std::max(bounds.low, bounds.high);
   return bounds;

@@ -15,8 +15,7 @@
 // It is the same at all nodes: a function of the writes alone, but for what is yet to be
 // freed behind a compaction, forced(), and the times of changes, which no snapshot has.
 //
-// Memory may rot, so a change has checksums, as an entry has (entry_record.h). Who is given a
-// change may rely on all of it but the value, and calls CheckValue before reading that.
+// The changes are packed (packed_changes.h), so readers get them by value.
 
 #ifndef DISTDB_CORE_STORE_HISTORY_H_
 #define DISTDB_CORE_STORE_HISTORY_H_
@@ -31,7 +30,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <type_traits>
 #include <vector>
 
 #include "absl/container/btree_set.h"
@@ -40,6 +38,7 @@
 #include "core/store/history_retention.h"
 #include "core/store/key_growth.h"
 #include "core/store/lineage.h"
+#include "core/store/packed_changes.h"
 #include "core/store/split_set.h"
 #include "core/value.h"
 
@@ -54,6 +53,9 @@ class KeyHistory {
     HeldValue value;
     Lineage lineage;
 
+    // NOLINTNEXTLINE(google-explicit-constructor): as HeldValue.
+    operator KeyVersionView() const { return {value, lineage}; }
+
     template <typename Archive>
     void Fields(Archive& archive) {
       archive(value, lineage);
@@ -61,39 +63,9 @@ class KeyHistory {
     friend bool operator==(const Version&, const Version&) = default;
   };
 
-  struct Change {
-    Revision revision = 0;
-    std::string key;
-    bool deletes = false;
-    std::optional<Version> before;  // Not set: the key was not there.
-    // The numbers of the key's changes before and after this one; 0: there is none, or it
-    // was compacted.
-    uint64_t previous = 0;
-    uint64_t next = 0;
-    uint32_t checksum = 0;  // Of all but the value.
-    uint32_t value_checksum = 0;
-    uint64_t offset =
-        0;  // The bytes of all earlier changes, freed ones included.
-    uint64_t snapshot_offset = 0;  // The most that those take in a snapshot.
-    int64_t time =
-        0;  // Of its log entry, in milliseconds. 0: before timed_since().
+  using Change = KeyChange;
 
-    void CheckValue() const;
-    // A key that came and went in one write: nobody has seen it.
-    bool IsVoid() const { return deletes && !before.has_value(); }
-
-    template <typename Archive>
-    void Fields(Archive& archive) {
-      archive(revision, key, deletes, before, previous, next);
-    }
-    // Where it has its place may differ.
-    friend bool operator==(const Change& a, const Change& b) {
-      return a.revision == b.revision && a.key == b.key &&
-             a.deletes == b.deletes && a.before == b.before;
-    }
-  };
-
-  // Beside their texts.
+  // What a change counts as in bytes(), beside its texts. All replicas must agree on it.
   static constexpr size_t kChangeBytes = 256;
 
   // When there was which revision, in milliseconds by the time of the log.
@@ -130,8 +102,10 @@ class KeyHistory {
   size_t bytes() const { return end_offset_ - compacted_offset_; }
   // The most that those changes take in a snapshot.
   size_t SnapshotBytes() const;
-  // About the part of bytes() that is in memory. The rest are stored values.
+  // About the part of bytes() that is not stored values. All replicas must agree on it.
   size_t MemoryBytes() const;
+  // About the memory that those changes take, which is close to their size in a snapshot.
+  size_t HeapBytes() const { return SnapshotBytes(); }
   const HistoryRetention& retention() const { return retention_; }
   void SetRetention(const HistoryRetention& retention) {
     retention_ = retention;
@@ -168,9 +142,9 @@ class KeyHistory {
   void BeginWrite();
 
   // The key gets another value. `before`: what it has; not set: it is not there.
-  Lineage Put(absl::string_view key, std::optional<Version> before,
-              int64_t lease);
-  void Delete(absl::string_view key, Version before);
+  Lineage Put(absl::string_view key,
+              const std::optional<KeyVersionView>& before, int64_t lease);
+  void Delete(absl::string_view key, const KeyVersionView& before);
   // All keys go at once, without a change of each: whoever hears of changes has to begin
   // anew.
   void Clear();
@@ -190,7 +164,7 @@ class KeyHistory {
   static constexpr size_t kLongBytes = 4 * 1024;
   void FreeLongValues(uint64_t first);
   bool HasCompacted() const {
-    return !changes_.empty() && changes_.front().revision < FirstNeeded();
+    return !changes_.empty() && changes_.RevisionOf(first()) < FirstNeeded();
   }
 
   // What a reader may keep when its revision is discarded.
@@ -221,14 +195,14 @@ class KeyHistory {
   int64_t GrowthSince(Revision revision, absl::string_view start,
                       std::optional<absl::string_view> end) const;
 
-  // The change by which `key` stopped to be what it was at `revision`. Null: it is so
-  // still.
-  const Change* FirstAfter(absl::string_view key, Revision revision) const;
+  // The change by which `key` stopped to be what it was at `revision`. Not set: it is so still.
+  std::optional<Change> FirstAfter(absl::string_view key,
+                                   Revision revision) const;
 
   // Changes have numbers, ascending. Those from `first` to before `end` are here.
-  uint64_t first() const { return first_; }
-  uint64_t end() const { return first_ + changes_.size(); }
-  const Change& At(uint64_t number) const;
+  uint64_t first() const { return changes_.first(); }
+  uint64_t end() const { return changes_.end(); }
+  Change At(uint64_t number) const { return changes_.At(number); }
   // The first of that revision or a later one.
   uint64_t FirstOf(Revision revision) const;
 
@@ -239,8 +213,8 @@ class KeyHistory {
   const absl::btree_set<std::string>& deleted() const { return deleted_; }
 
   // From a snapshot: first all changes in their order.
-  void Restore(Revision revision, std::string key, bool deletes,
-               std::optional<Version> before);
+  void Restore(Revision revision, absl::string_view key, bool deletes,
+               const std::optional<KeyVersionView>& before);
   void RestoreMark(Mark mark) { marks_.push_back(mark); }
   // Behind all these.
   void RestoreRevisions(Revision now, Revision compacted) {
@@ -249,12 +223,8 @@ class KeyHistory {
     compacted_offset_ = OffsetOf(compacted);
   }
 
-  template <typename Archive>
-  void Fields(Archive& archive) {
-    archive(now_, compacted_, is_open_, first_, next_long_, changes_, marks_,
-            retention_);
-    if constexpr (std::is_same_v<Archive, FieldReader>) CountAll();
-  }
+  void Fields(FieldWriter& writer) const;
+  void Fields(FieldReader& reader);
 
   friend bool operator==(const KeyHistory& a, const KeyHistory& b) {
     return a.now_ == b.now_ && a.compacted_ == b.compacted_ &&
@@ -279,20 +249,14 @@ class KeyHistory {
 
   // The number of the key's change in the revision that is open. 0: there is none yet.
   uint64_t Open(absl::string_view key);
-  // Lets `alter` alter a change, but for its value.
-  template <typename Alter>
-  void Amend(uint64_t number, Alter alter);
   // The predicate that finds `key` in `last_`.
   auto IsLastOf(absl::string_view key, size_t hash) const;
   // Makes `number` the key's last change. Returns the one before; 0: there is none.
   uint64_t SetLast(absl::string_view key, uint64_t number);
+  // Sets its offsets, and its previous change if that is in memory.
   void Add(Change change);
-  // After all changes were read.
-  void CountAll();
   uint64_t OffsetOf(Revision revision) const;
   Revision FirstNeeded() const;
-  // Gives a change its place in the sums that are derived from all of them.
-  void Count(uint64_t number);
   void NoteGrowth(uint64_t number, int delta);
   void CompactBySize(Revision revision);
   // For a current revision that has no change to tell its time.
@@ -302,9 +266,11 @@ class KeyHistory {
   Revision compacted_ = 0;
   Revision intact_ = 0;
   bool is_open_ = false;
-  uint64_t first_ = 1;
   uint64_t next_long_ = 1;  // Where FreeLongValues goes on.
-  std::deque<Change> changes_;
+  PackedChanges changes_{1};
+  // The revision of the newest change, and the first change of that revision.
+  Revision newest_revision_ = 0;
+  uint64_t newest_first_ = 0;
   SplitSet<Last, Last::HashOf> last_;
   absl::btree_set<std::string> deleted_;
   KeyGrowth growth_;

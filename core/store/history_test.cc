@@ -57,7 +57,7 @@ TEST(KeyHistoryTest, FindsTheLastChangeOfEachKeyAsAScanOfAllChangesDoes) {
     Changes expected;
     for (uint64_t number = history.FirstOf(revision + 1);
          number != history.end(); ++number)
-      expected[history.At(number).key] = number;
+      expected[std::string(history.At(number).key)] = number;
     Changes found;
     std::string previous;
     VisitLastChanges(
@@ -74,6 +74,23 @@ TEST(KeyHistoryTest, FindsTheLastChangeOfEachKeyAsAScanOfAllChangesDoes) {
   history.GoOnFrom(history.now() + 1);
   while (store.IsFreeing()) store.FreeCleared();
   EXPECT_TRUE(history.deleted().empty());
+}
+
+TEST(KeyHistoryTest, ARecordingKeepsTheLinksToFreedChanges) {
+  KeyHistory history(1);
+  std::optional<KeyVersionView> before;
+  for (int i = 0; i < 300; ++i) {
+    history.BeginWrite();
+    before = {"value", history.Put("key", before, i)};
+  }
+  history.Compact(200);
+  history.FreeCompacted();
+  const Payload recorded = ToPayload(history);
+  KeyHistory copy;
+  ASSERT_TRUE(ReadAll(recorded.bytes(), copy));
+  EXPECT_TRUE(copy == history);
+  EXPECT_EQ(copy.bytes(), history.bytes());
+  EXPECT_EQ(ToPayload(copy).bytes(), recorded.bytes());
 }
 
 TEST(KeyGrowthTest, ReadsNoFreedChangeAndBisectsFullBlocks) {

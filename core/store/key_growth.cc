@@ -23,7 +23,7 @@ void KeyGrowth::Add(uint64_t change, int delta, KeyOf key_of) {
     by_key.emplace_back(key_of(item.change), item);
   std::sort(by_key.begin(), by_key.end(),
             [](const auto& a, const auto& b) { return a.first < b.first; });
-  int32_t sum = 0;
+  int64_t sum = 0;
   for (size_t i = 0; i < kBlockSize; ++i) {
     block.items[i] = by_key[i].second;
     block.items[i].sum = sum += block.items[i].delta;

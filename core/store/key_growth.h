@@ -21,6 +21,8 @@ namespace distdb {
 class KeyGrowth {
  public:
   static constexpr size_t kBlockSize = 1024;
+  // Changes have lower numbers. That lasts 35 years at a million a second.
+  static constexpr uint64_t kChangesMax = uint64_t{1} << 50;
 
   // The key of the change with this number.
   using KeyOf = absl::FunctionRef<absl::string_view(uint64_t change)>;
@@ -36,10 +38,11 @@ class KeyGrowth {
 
  private:
   struct Item {
-    uint64_t change = 0;
-    int32_t delta = 0;
-    int32_t sum = 0;  // Of the deltas up to this one, in a full block.
+    uint64_t change : 50 = 0;
+    int64_t delta : 2 = 0;
+    int64_t sum : 12 = 0;  // Of the deltas up to this one, in a full block.
   };
+  static_assert(kBlockSize < 1 << 11, "a sum fits its bits");
   struct Block {
     uint64_t first = UINT64_MAX;
     uint64_t last = 0;

@@ -242,13 +242,13 @@ bool Store::Put(absl::string_view key, const Version& version,
   if (!place.is_empty()) BeforeChange(key, place, held, version);
   Entry next{.version = version, .value = value, .expires_at = expires_at};
   if (annals_.has_value()) {
-    std::optional<KeyHistory::Version> before;
+    std::optional<KeyVersionView> before;
     if (!place.is_empty()) {
       before = {held.value, LineageOf(held)};
     }
     annals_->leases.Move(key, place.is_empty() ? 0 : before->lineage.lease,
                          lease);
-    next.lineage = annals_->history.Put(key, std::move(before), lease);
+    next.lineage = annals_->history.Put(key, before, lease);
     if (was != nullptr) {
       Revision& now = next.lineage->mod_revision;
       if (was->mod_revision != 0) now = std::min(now, was->mod_revision);
@@ -300,7 +300,7 @@ Entry Store::Touched(absl::string_view key, const EntryMap::Place& place,
 void Store::NoteChange(absl::string_view key, Entry& entry) {
   const Lineage lineage = LineageOf(entry);
   entry.lineage = annals_->history.Put(
-      key, KeyHistory::Version{entry.value, lineage}, lineage.lease);
+      key, KeyVersionView{entry.value, lineage}, lineage.lease);
 }
 
 void Store::SetExpiry(absl::string_view key, const Version& version,
@@ -337,9 +337,8 @@ void Store::BeginBatch(const Version& version) {
 
 void Store::RestoreChange(Revision revision, absl::string_view key,
                           bool deletes,
-                          std::optional<KeyHistory::Version> before) {
-  GetAnnals().history.Restore(revision, std::string(key), deletes,
-                              std::move(before));
+                          const std::optional<KeyVersionView>& before) {
+  GetAnnals().history.Restore(revision, key, deletes, before);
 }
 
 void Store::RestoreRevisions(Revision now, Revision compacted) {

@@ -256,7 +256,7 @@ class Store {
 
   // Of a snapshot.
   void RestoreChange(Revision revision, absl::string_view key, bool deletes,
-                     std::optional<KeyHistory::Version> before);
+                     const std::optional<KeyVersionView>& before);
   void RestoreRevisions(Revision now, Revision compacted);
   void RestoreMark(KeyHistory::Mark mark);
   void RestoreRetention(const HistoryRetention& retention) {

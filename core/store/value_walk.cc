@@ -26,8 +26,8 @@ bool ValueWalk::Next(const Store& store, absl::FunctionRef<void(Value)> visit) {
     return !next_key_.has_value();
   next_change_ = std::max(next_change_, history->FirstOf(history->compacted()));
   for (; next_change_ < history->end() && left > 0; ++next_change_) {
-    const auto& before = history->At(next_change_).before;
-    take(before.has_value() ? before->value.view() : ValueView());
+    const auto before = history->At(next_change_).before;
+    take(before.has_value() ? before->value : ValueView());
   }
   return next_change_ >= history->end();
 }

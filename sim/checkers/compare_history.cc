@@ -36,7 +36,11 @@ std::string Tell(const Known& known) {
 // What the change has left, as who watches is told it.
 Known After(const KeyHistory::Change& change, const Store& store) {
   if (change.deletes) return std::nullopt;
-  if (change.next != 0) return store.history()->At(change.next).before;
+  if (change.next != 0) {
+    const auto after = store.history()->At(change.next).before;
+    if (!after.has_value()) return std::nullopt;
+    return KeyHistory::Version{after->value, after->lineage};
+  }
   const EntryPtr entry = store.entries().Find(change.key);
   if (entry == nullptr) return std::nullopt;
   return KeyHistory::Version{std::string(entry->value), LineageOf(*entry)};
@@ -74,11 +78,10 @@ std::string CompareEvents(const Store& store,
   const KeyHistory& history = *store.history();
   uint64_t number = history.FirstOf(revision);
   for (const PlainRevisions::Event& event : events) {
-    const KeyHistory::Change* const change =
-        number < history.end() && history.At(number).revision == revision
-            ? &history.At(number)
-            : nullptr;
-    const bool is_same = change != nullptr && change->key == event.key &&
+    std::optional<KeyHistory::Change> change;
+    if (number < history.end()) change = history.At(number);
+    const bool is_same = change.has_value() && change->revision == revision &&
+                         change->key == event.key &&
                          change->deletes == !event.after.has_value() &&
                          change->before == Plain(event.before) &&
                          After(*change, store) == Plain(event.after);
