@@ -90,8 +90,14 @@ struct Loaded {
 // asks for: some of what is in the log cannot be read any more, so the replica
 // writes a snapshot that begins from now on. kRecoveredEntry: an entry that has stayed
 // on disk since the start could not be sent.
+//
+// In modes raft and ordered, two more tokens ask for a snapshot. kFreeSpace: it should free the
+// values that only earlier snapshots name. kShortOfSpace: it should also free the entries that are
+// kept for lagging members, which then need a state transfer.
 struct LoadFailed {
   static constexpr Token kRecoveredEntry{~uint64_t{0}};
+  static constexpr Token kFreeSpace{~uint64_t{1}};
+  static constexpr Token kShortOfSpace{~uint64_t{2}};
 
   Token token;
   std::string why;

@@ -6,12 +6,19 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/etcd/apply.h"
 #include "core/replica/log_tail.h"
 #include "core/snapshot/value_messages.h"
 #include "core/testing/cluster.h"
 
 namespace distdb {
 namespace {
+
+struct Unreadable final : Value::Source {
+  bool Read(Value::Shared&, std::string&) override { return false; }
+  void Release(Value::Shared&) override {}
+  void Exit() override { std::abort(); }
+};
 
 class StoredValuesTest : public ::testing::TestWithParam<Mode> {
  protected:
@@ -119,11 +126,7 @@ TEST_P(StoredValuesTest, FailedTransfersKeepNoValuesThatWereOverwritten) {
 }
 
 TEST_P(StoredValuesTest, AnUnreadableValueFailsTheCopyOfAnUnconfirmedTail) {
-  struct Unreadable final : Value::Source {
-    bool Read(Value::Shared&, std::string&) override { return false; }
-    void Release(Value::Shared&) override {}
-    void Exit() override { std::abort(); }
-  } disk;
+  Unreadable disk;
   ASSERT_TRUE(cluster_
                   .Call(0, distdb::Write{{{MutationKind::kPut, "long",
                                            std::string(1'000, 'v')}}})
@@ -141,6 +144,24 @@ TEST_P(StoredValuesTest, AnUnreadableValueFailsTheCopyOfAnUnconfirmedTail) {
   EXPECT_TRUE(absl::IsUnavailable(StoreWithUnapplied(replica).status()));
   value.shared()->source = nullptr;
   EXPECT_EQ(StoreWithUnapplied(replica)->Find("long")->value.size(), 1'002u);
+}
+
+TEST_P(StoredValuesTest, ACompareForEqualityReadsNoValue) {
+  Unreadable disk;
+  const Value value = cluster_.replica(0).store().Find("k5")->value.stored();
+  value.shared()->source = &disk;
+  for (const int round : {1, 0}) {
+    const etcd::Txn swap{.compares = {{.keys = {"k5"},
+                                       .target = etcd::Compare::Target::kValue,
+                                       .value = ValueOf(5, round)}},
+                         .success = {{etcd::Put{"outcome", "equal"}}},
+                         .failure = {{etcd::Put{"outcome", "differs"}}}};
+    ASSERT_TRUE(
+        cluster_.Call(0, Transaction{.operations = {etcd::AsOperation(swap)}})
+            .status.ok());
+    EXPECT_EQ(cluster_.Get(0, "outcome"), round == 0 ? "equal" : "differs");
+  }
+  value.shared()->source = nullptr;
 }
 
 TEST_P(StoredValuesTest, AWrongValueIsNotTaken) {

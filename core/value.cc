@@ -20,6 +20,11 @@ Value::Shared* NewShared(const Digest& digest, uint32_t crc, size_t size,
 
 }  // namespace
 
+Digest DigestOfValue(const Digester& digester, absl::string_view bytes) {
+  // Nothing else is hashed under this instance.
+  return digester.Compute({Epoch(0), NodeId(1), Seq(0)}, bytes);
+}
+
 Value Value::InMemory(const Digest& digest, uint32_t crc,
                       absl::string_view bytes) {
   Shared* const shared = NewShared(digest, crc, bytes.size(), bytes.size());
@@ -61,6 +66,14 @@ bool ValueView::AreEqual(const ValueView& a, const ValueView& b) {
   return a.size() == b.size() && std::string(a) == std::string(b);
 }
 
+bool ValueReader::Equals(const Value& value, absl::string_view bytes) {
+  if (value.size() != bytes.size()) return false;
+  if (digester_ == nullptr) return ReadStored(value) == bytes;
+  // A peer of an earlier release reads it, and may ask for it.
+  if (read_ != nullptr) read_->push_back(value);
+  return value.digest() == DigestOfValue(*digester_, bytes);
+}
+
 std::string ValueReader::ReadStored(const Value& value) {
   bytes_ += value.size();
   if (ok() && bytes_ > kBytesMax) {
@@ -83,7 +96,8 @@ std::string ValueReader::ReadStored(const Value& value) {
   }
   status_ = absl::UnavailableError(
       "a value is damaged on this node's disk; use another node, or retry once "
-      "this one has fetched it from its peers. If none has it, overwrite it");
+      "this one has fetched it from its peers. If none has it, overwrite its "
+      "key, which `distdb status` names");
   return {};
 }
 

@@ -32,7 +32,8 @@ class Value {
     uint32_t crc = 0;  // CRC-32C of the bytes.
     uint32_t holders = 0;
     // The rest belongs to the source. Without one, the bytes follow this struct.
-    uint32_t slot = 0;
+    uint32_t slot : 31 = 0;
+    uint32_t is_damaged : 1 = 0;
     Source* source = nullptr;
     uint64_t position = 0;
   };
@@ -77,6 +78,8 @@ class Value {
   const Digest& digest() const { return shared_->digest; }
   size_t size() const { return shared_->size; }
   uint32_t crc() const { return shared_->crc; }
+  // Whether a read has failed, and the value has not been repaired since.
+  bool is_damaged() const { return shared_->is_damaged != 0; }
   bool Read(std::string& to) const;
   // Requires that Read has just failed. If true, the value is not damaged.
   bool LacksDescriptor() const { return shared_->source->LacksDescriptor(); }
@@ -88,6 +91,8 @@ class Value {
 
   Shared* shared_ = nullptr;
 };
+
+Digest DigestOfValue(const Digester& digester, absl::string_view bytes);
 
 // What the replica knows of the log that holds its values. It is injected, as Signer is.
 class ValueLog {
@@ -200,14 +205,18 @@ class ValueReader {
   // The store may be larger than memory, so no response holds more of the log.
   static constexpr size_t kBytesMax = 256 * 1024 * 1024;
 
-  // It appends the stored values that it has read to `read`, unless that is null.
-  explicit ValueReader(std::vector<Value>* read = nullptr) : read_(read) {}
+  // It appends the stored values that it has read or compared to `read`, unless that is null.
+  explicit ValueReader(std::vector<Value>* read = nullptr,
+                       const Digester* digester = nullptr)
+      : read_(read), digester_(digester) {}
 
   // Empty for a stored value once a read has failed.
   std::string Read(const ValueView& value) {
     return value.is_stored() ? ReadStored(value.stored())
                              : std::string(value.inline_bytes());
   }
+  // With a digester this reads nothing, so it also works for a damaged value.
+  bool Equals(const Value& value, absl::string_view bytes);
   bool ok() const { return status_.ok(); }
   // Unavailable for a value that cannot be read, or ResourceExhausted beyond kBytesMax.
   const absl::Status& status() const { return status_; }
@@ -217,6 +226,7 @@ class ValueReader {
   std::string ReadStored(const Value& value);
 
   std::vector<Value>* read_;
+  const Digester* digester_;
   absl::Status status_;
   Value damaged_;
   size_t bytes_ = 0;

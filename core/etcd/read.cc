@@ -130,9 +130,8 @@ bool HoldsOfValue(const Compare& compare, const ValueView& value,
     return Holds(compare.result, value.inline_bytes(), than);
   const bool is_order = compare.result == Compare::Result::kGreater ||
                         compare.result == Compare::Result::kLess;
-  if (!is_order && value.size() != than.size())
-    return Holds(compare.result, value.size(), than.size());
-  return Holds(compare.result, reader.Read(value), compare.value);
+  if (is_order) return Holds(compare.result, reader.Read(value), compare.value);
+  return Holds(compare.result, reader.Equals(value.stored(), than), true);
 }
 bool Holds(const Compare& compare, const KeyValueView& kv,
            ValueReader& reader) {
@@ -298,19 +297,34 @@ bool Satisfies(const KeyValueView* kv, const Compare& compare,
          Holds(compare, KeyValueView(), reader);
 }
 
+RangeCursor Comparison::CursorOf(const Compare& compare,
+                                 const Store& store) const {
+  if (cursor_.has_value() && &compare == &compares_.front()) return *cursor_;
+  return RangeCursor({.keys = compare.keys,
+                      .revision = static_cast<int64_t>(revision_),
+                      .keys_only = compare.target != Compare::Target::kValue},
+                     store);
+}
+
+std::vector<Value> Comparison::NextValues(const Store& store,
+                                          size_t budget) const {
+  std::vector<Value> values;
+  for (const Compare& compare : compares_) {
+    if (budget == 0 || compare.target != Compare::Target::kValue) continue;
+    for (const KeyValueView& kv :
+         CursorOf(compare, store).Next(store, budget)) {
+      if (kv.value.is_stored()) values.push_back(kv.value.stored());
+    }
+  }
+  return values;
+}
+
 std::optional<bool> Comparison::Next(const Store& store, size_t& budget,
                                      ValueReader& reader) {
   while (!compares_.empty()) {
     if (budget == 0) return std::nullopt;
     const Compare& compare = compares_.front();
-    RangeCursor cursor =
-        cursor_.has_value()
-            ? *cursor_
-            : RangeCursor(
-                  {.keys = compare.keys,
-                   .revision = static_cast<int64_t>(revision_),
-                   .keys_only = compare.target != Compare::Target::kValue},
-                  store);
+    RangeCursor cursor = CursorOf(compare, store);
     for (const KeyValueView& kv : cursor.Next(store, budget)) {
       const bool holds = Holds(compare, kv, reader);
       if (!reader.ok()) return std::nullopt;

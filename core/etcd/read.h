@@ -114,8 +114,12 @@ class Comparison {
   // on from there.
   std::optional<bool> Next(const Store& store, size_t& budget,
                            ValueReader& reader);
+  // The stored values that the next call may read with that budget.
+  std::vector<Value> NextValues(const Store& store, size_t budget) const;
 
  private:
+  RangeCursor CursorOf(const Compare& compare, const Store& store) const;
+
   absl::Span<const Compare> compares_;  // Those that are left.
   Revision revision_;
   // These are of the first of them, if it takes several slices.

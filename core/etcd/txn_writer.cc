@@ -49,7 +49,7 @@ Sliced<> Choose(const Txn& txn, const Store& store, Slicer& slicer,
   while (!succeeds.has_value()) {
     co_await slicer.Pause();
     // The branch usually replaces what was compared, and a peer may yet need that.
-    ValueReader reader(&slicer.read());
+    ValueReader reader(&slicer.read(), slicer.digester());
     succeeds = comparison.Next(store, slicer.budget(), reader);
     if (!reader.ok()) co_await slicer.AwaitRepair(reader.damaged());
   }

@@ -21,6 +21,8 @@ bool IsBulk(const Message& message) {
       return message.payload.size() > kControlBytesMax;
     case MessageKind::kAppend:
       return true;  // An empty entry that overtook others would look like a gap in the log.
+    case MessageKind::kValues:
+      return true;  // An empty one ends an answer.
     default:
       return message.payload.size() > 0;
   }

@@ -25,6 +25,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 
 namespace distdb {
 
@@ -36,8 +37,11 @@ class File {
   // What is there of these bytes.
   virtual absl::StatusOr<std::string> Read(uint64_t offset,
                                            uint64_t size) const = 0;
-  // Whether a read of this byte would not wait for the disk. True where the system cannot tell.
-  virtual bool IsCached(uint64_t /*offset*/) const { return true; }
+  // Fills `to` without waiting for the disk, or returns false.
+  virtual bool ReadIfCached(uint64_t /*offset*/,
+                            absl::Span<char> /*to*/) const {
+    return false;
+  }
   // Whether these bytes are on disk, whatever the system has in memory. False
   // also where the file system has no way to tell.
   virtual bool IsOnDisk(uint64_t offset, absl::string_view bytes) const = 0;

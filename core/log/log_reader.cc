@@ -16,6 +16,8 @@ namespace {
 
 constexpr uint64_t kFrameHeaderBytes = kLogFrameHeaderBytes;
 
+constexpr char kBodyMismatch[] = "body checksum mismatch";
+
 // A frame that may hold: `problem` says why it does not, null if it does.
 struct Frame {
   const char* problem = nullptr;
@@ -45,7 +47,7 @@ Frame ReadFrame(uint32_t log_crc, uint32_t chain, uint64_t begin, uint64_t at,
   } else if (frame.body.size() < header->size) {
     frame.problem = "truncated body";
   } else if (Crc32c(frame.body) != header->crc) {
-    frame.problem = "body checksum mismatch";
+    frame.problem = kBodyMismatch;
   }
   return frame;
 }
@@ -109,6 +111,30 @@ size_t SizeWithoutZeros(absl::string_view bytes) {
   return last == absl::string_view::npos ? 0 : last + 1;
 }
 
+// Whether a frame with a damaged body held only values, which have checksums of their own.
+bool HeldOnlyValues(const Frame& frame, const LogIdentity& identity) {
+  if (frame.problem != kBodyMismatch) return false;
+  const auto begins_like = [&](RecordKind kind, InstanceId instance) {
+    std::string start;
+    EncodeRecord(
+        {.kind = kind, .instance = instance, .payload = Payload(std::string())},
+        start);
+    return absl::StartsWith(frame.body, start);
+  };
+  if (!begins_like(RecordKind::kCopies, {}) &&
+      !begins_like(RecordKind::kValues,
+                   {identity.epoch, identity.node, Seq(0)}))
+    return false;
+  // The damage may be in the kind of a vote or an entry.
+  for (int kind = 0; kind < 256; ++kind) {
+    const char first = static_cast<char>(kind);
+    if (ExtendCrc32c(Crc32c({&first, 1}), frame.body.substr(1)) ==
+        frame.header.crc)
+      return false;
+  }
+  return true;
+}
+
 // Appends the record of a frame that holds, unless it is only copies of values.
 absl::Status AddRecord(absl::string_view body, uint64_t position,
                        LogContents& log) {
@@ -160,12 +186,14 @@ absl::Status ReadSegment(absl::string_view bytes, const SegmentHeader* next,
     const Frame frame =
         ReadFrame(log_crc, log.chain, header->begin, at, frames);
     behind = frame.next;
-    if (frame.problem != nullptr) {
+    if (frame.problem == nullptr) {
+      const absl::Status added = AddRecord(frame.body, header->begin + at, log);
+      if (!added.ok()) return Damage(kSegmentHeaderBytes + at, added.message());
+    } else if (!FindClaim(*header, next, synced, header->begin + at) ||
+               !HeldOnlyValues(frame, header->identity)) {
       if (at < used) problem = frame.problem;
       break;
     }
-    const absl::Status added = AddRecord(frame.body, header->begin + at, log);
-    if (!added.ok()) return Damage(kSegmentHeaderBytes + at, added.message());
     log.chain = frame.header.seal;
     at = frame.next;
   }

@@ -11,7 +11,8 @@
 // yet synced, any sectors may be there and any may be missing. Reading stops at
 // the first frame that does not hold, and the driver cuts the log there. But
 // bytes that had been synced and do not read back are *damage*: to cut them
-// would break promises that this node has made, so damage is an error.
+// would break promises that this node has made, so damage is an error. Only a
+// record of copied or fetched values promises nothing, and is skipped.
 //
 // A frame that does not hold is damaged if anything says that the log had been
 // synced beyond its beginning: the header of its segment or of a later one, the

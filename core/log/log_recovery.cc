@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
+#include "core/log/header_repair.h"
 #include "core/log/log_reserve.h"
 
 namespace distdb {
@@ -173,7 +174,20 @@ absl::Status OpenMark(Directory& directory, const LogIdentity& identity,
   return ours.ok() ? RenewMark(directory, *bytes, log) : ours;
 }
 
-// A retired segment whose header is corrupted is left alone, and its values count as missing.
+// Blocks that cannot be read are zeros.
+std::string ReadAroundErrors(const File& file, uint64_t size) {
+  constexpr uint64_t kPageBytes = 4096;
+  std::string bytes;
+  while (bytes.size() < size) {
+    const uint64_t end = std::min(size, bytes.size() + kPageBytes);
+    bytes += file.Read(bytes.size(), end - bytes.size()).value_or("");
+    bytes.resize(end);
+  }
+  return bytes;
+}
+
+// Segments come in descending order, after those that are not retired. A file of another log, or
+// without any intact frame, is left alone, and its values count as missing.
 absl::Status AddRetired(const Directory& directory, uint64_t number,
                         RecoveredLog& log) {
   const absl::StatusOr<std::unique_ptr<File>> file =
@@ -181,12 +195,19 @@ absl::Status AddRetired(const Directory& directory, uint64_t number,
   if (!file.ok()) return file.status();
   const absl::StatusOr<uint64_t> size = (*file)->Size();
   if (!size.ok()) return size.status();
-  const absl::StatusOr<std::string> bytes =
-      (*file)->Read(0, kSegmentHeaderBytes);
-  if (!bytes.ok()) return bytes.status();
-  const absl::StatusOr<SegmentHeader> header = DecodeSegmentHeader(*bytes);
-  if (header.ok() && header->number == number &&
-      header->identity == log.mark.identity)
+  if (*size < kSegmentHeaderBytes) return absl::OkStatus();
+  const LogIdentity& identity = log.mark.identity;
+  std::string bytes = ReadAroundErrors(**file, kSegmentHeaderBytes);
+  CorrectSegmentHeader(identity, number, bytes);
+  absl::StatusOr<SegmentHeader> header = DecodeSegmentHeader(bytes);
+  if (!header.ok()) {
+    const SegmentHeader& next =
+        log.retired.empty() ? log.segments.front() : log.retired.back().header;
+    if (const auto begin = FindSegmentBegin(
+            identity, ReadAroundErrors(**file, *size), next.begin))
+      header = SegmentHeader{identity, number, *begin, *begin};
+  }
+  if (header.ok() && header->number == number && header->identity == identity)
     log.retired.push_back(
         {*header, header->begin + *size - kSegmentHeaderBytes});
   return absl::OkStatus();
@@ -200,9 +221,7 @@ absl::Status SettleSegments(Directory& directory, const LogIdentity& identity,
   const SyncMark& mark = log.mark;
   while (!segments.empty() && segments.front() < mark.first) {
     absl::Status status;
-    if (mark.has_values) {
-      status = AddRetired(directory, segments.front(), log);
-    } else if (!log.mark_lags) {
+    if (!mark.has_values && !log.mark_lags) {
       // Else the mark on disk may be an earlier one, which counts them in.
       status = RemoveUnneeded(directory, SegmentName(segments.front()));
     }
@@ -233,9 +252,9 @@ absl::Status ReadHeader(const Directory& directory, const LogIdentity& identity,
   const std::string name = SegmentName(number);
   const absl::StatusOr<std::unique_ptr<File>> file = directory.Open(name);
   if (!file.ok()) return file.status();
-  const absl::StatusOr<std::string> bytes =
-      (*file)->Read(0, kSegmentHeaderBytes);
+  absl::StatusOr<std::string> bytes = (*file)->Read(0, kSegmentHeaderBytes);
   if (!bytes.ok()) return bytes.status();
+  CorrectSegmentHeader(identity, number, *bytes);
   const absl::StatusOr<SegmentHeader> header = DecodeSegmentHeader(*bytes);
   if (!header.ok()) return Unusable(directory, name, header.status());
   if (header->number != number) {
@@ -265,6 +284,7 @@ absl::Status ReadFrames(const Directory& directory, PayloadSource* source,
     if (!size.ok()) return size.status();
     absl::StatusOr<std::string> bytes = (*file)->Read(0, *size);
     if (!bytes.ok()) return bytes.status();
+    CorrectSegmentHeader(log.mark.identity, log.segments[i].number, *bytes);
     const bool last = i + 1 == log.segments.size();
     const absl::Status status =
         ReadSegment(*bytes, last ? nullptr : &log.segments[i + 1],
@@ -376,6 +396,7 @@ absl::StatusOr<RecoveredLog> RecoverLog(Directory& directory,
                                         PayloadSource* source) {
   absl::StatusOr<Listing> listing = ListLog(directory);
   if (!listing.ok()) return listing.status();
+  const std::vector<uint64_t> all = listing->segments;
   RecoveredLog log;
   absl::Status status = OpenMark(directory, identity, *listing, log);
   if (status.ok()) {
@@ -385,6 +406,11 @@ absl::StatusOr<RecoveredLog> RecoverLog(Directory& directory,
   for (const uint64_t number : listing->segments) {
     if (status.ok()) status = ReadHeader(directory, identity, number, log);
   }
+  for (auto it = all.rbegin(); it != all.rend() && status.ok(); ++it) {
+    if (log.mark.has_values && *it < log.mark.first)
+      status = AddRetired(directory, *it, log);
+  }
+  std::ranges::reverse(log.retired);
   std::string end;
   if (status.ok()) status = ReadFrames(directory, source, log, end);
   if (status.ok()) status = SyncAll(directory, segment_bytes, end, log);

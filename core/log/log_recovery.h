@@ -35,6 +35,8 @@ inline constexpr char kSegmentDraftName[] = "log.new";
 inline constexpr char kSyncMarkName[] = "log.synced";
 
 inline constexpr char kCorruptedLogRemedy[] =
+    "first save what is intact with `distdb backup FILE --data_dir=DIR "
+    "--skip_damaged`. Then, "
     "to recover from the other nodes, move the files log* out of data_dir, "
     "keep the rest, and start the node: it counts as faulty until it has "
     "caught up. Do not restore an older copy of the log";

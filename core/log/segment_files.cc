@@ -19,9 +19,10 @@ absl::StatusOr<std::string> SegmentFiles::Read(uint64_t number, uint64_t offset,
   return (*file)->Read(offset, size);
 }
 
-bool SegmentFiles::IsCached(uint64_t number, uint64_t offset) {
+bool SegmentFiles::ReadIfCached(uint64_t number, uint64_t offset,
+                                absl::Span<char> to) {
   const absl::StatusOr<const File*> file = FileOf(number);
-  return !file.ok() || (*file)->IsCached(offset);
+  return file.ok() && (*file)->ReadIfCached(offset, to);
 }
 
 absl::StatusOr<const File*> SegmentFiles::FileOf(uint64_t number) {

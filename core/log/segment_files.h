@@ -30,8 +30,7 @@ class SegmentFiles {
 
   absl::StatusOr<std::string> Read(uint64_t number, uint64_t offset,
                                    uint64_t size);
-  // True also if the file cannot be opened.
-  bool IsCached(uint64_t number, uint64_t offset);
+  bool ReadIfCached(uint64_t number, uint64_t offset, absl::Span<char> to);
   std::string PathOf(uint64_t number) const;
 
  private:

@@ -22,6 +22,8 @@ constexpr uint64_t kBlockBytes = 4096;
 // Cleaning copies this much with each write, and as much as the write brings, up to a limit.
 constexpr size_t kCopiedBytesMin = 512 * 1024;
 constexpr size_t kCopiedBytesMax = 8 * 1024 * 1024;
+// Of the reserve of a log with many values, beyond the room for a snapshot.
+constexpr uint64_t kBorrowedSegments = 3;
 
 }  // namespace
 
@@ -81,6 +83,8 @@ SegmentedLog::SegmentedLog(std::unique_ptr<Directory> directory,
     values_.Add(each.header, contents.named_by.at(each.header.begin));
   for (const SegmentHeader& each : segments_)
     values_.Add(each, contents.named_by.at(each.begin));
+  for (const Token token : contents.indexes)
+    values_.NoteIndex(FindFrame(token)->position, FindFrame(token)->size);
   for (size_t i = 0; i < retired.size(); ++i) {
     const uint64_t number = retired[i].header.number;
     const SegmentHeader& next =
@@ -94,6 +98,7 @@ void SegmentedLog::Add(const Record& record) {
   DISTDB_CHECK(record.token > last(), "records come in order of their tokens");
   if (record.payload.values().empty()) return AddFrame(record);
   AddFrame(AsIndex(record));
+  pending_index_bytes_ += frames_.back().size;
 }
 
 void SegmentedLog::AddFrame(const Record& record) {
@@ -165,9 +170,15 @@ bool SegmentedLog::Place(const Value& value, Token record, size_t offset) {
 
 void SegmentedLog::Repair(const Value& value, absl::string_view bytes) {
   // While the disk is full or hangs, these would pile up. The value is asked for again.
-  size_t waiting = 0;
-  for (const auto& [other, copy] : repairs_) waiting += copy.size();
-  if (waiting < kCopiedBytesMax) repairs_.emplace_back(value, bytes);
+  if (repair_bytes_ >= kCopiedBytesMax) return;
+  repairs_.emplace_back(value, bytes);
+  repair_bytes_ += bytes.size();
+}
+
+size_t SegmentedLog::Evict(uint64_t bytes) {
+  const std::vector<uint64_t> evicted = values_.Evict(bytes);
+  for (const uint64_t number : evicted) emptied_.push_back(SegmentName(number));
+  return evicted.size();
 }
 
 void SegmentedLog::Review(const ValueSegments::Policy& policy) {
@@ -185,7 +196,8 @@ void SegmentedLog::Clean(
     moves_.push_back({value, copies.size()});
     copies.append(bytes.data(), bytes.size());
   };
-  if (repairs_.empty()) {
+  // Repairs take space, and cleaning frees it.
+  if (repairs_.empty() || (is_on_reserve_ && values_.IsCleaning())) {
     const std::vector<Value> next = values_.NextToMove(
         std::min(kCopiedBytesMin + pending_.size(), kCopiedBytesMax));
     if (next.empty()) return Review(policy_);
@@ -194,9 +206,11 @@ void SegmentedLog::Clean(
     for (const Value& value : next) {
       if (value.Read(bytes)) add(value, bytes);
     }
+  } else {
+    for (const auto& [value, bytes] : std::exchange(repairs_, {}))
+      add(value, bytes);
+    repair_bytes_ = 0;
   }
-  for (const auto& [value, bytes] : std::exchange(repairs_, {}))
-    add(value, bytes);
   if (moves_.empty()) return;
   const uint64_t position = AddCopies(std::move(copies));
   for (Move& move : moves_) move.position += position;
@@ -220,6 +234,9 @@ absl::Status SegmentedLog::Write(const Room& room) {
     if (names_pending_ != Token(0))
       values_.NoteNamed(written_.position(),
                         std::exchange(names_pending_, Token(0)));
+    if (pending_index_bytes_ > 0)
+      values_.NoteIndex(written_.position(),
+                        std::exchange(pending_index_bytes_, 0));
     written_ = writer;
     written_frames_ = frames_.size();
     pending_.clear();
@@ -230,6 +247,13 @@ absl::Status SegmentedLog::Write(const Room& room) {
 }
 
 absl::Status SegmentedLog::TryWrite(const Room& room) {
+  // A backlog of entries must not use up the segment that cleaning has borrowed.
+  if (is_on_reserve_ && !room.give_up && pending_.size() > kSmallWriteBytes &&
+      (values_.IsCleaning() || values_.usage().freeable_bytes > 0) &&
+      reserve_.bytes() < LeastReserve(room)) {
+    const absl::Status kept = reserve_.Keep(LeastReserve(room));
+    if (!kept.ok()) return kept;
+  }
   const bool fits = !is_left_ && FileBytes() + pending_.size() <= file_size_;
   // A segment begins only where all before it is on disk.
   const bool may_begin = synced_ == written_.position();
@@ -240,6 +264,30 @@ uint64_t SegmentedLog::ReserveFor(uint64_t snapshot_bytes) const {
   if (snapshot_bytes == 0) return 0;
   // Its last segment is not full, and other records stand between its own.
   return (snapshot_bytes / segment_bytes_ + 3) * segment_bytes_;
+}
+
+uint64_t SegmentedLog::FullReserve(const Room& room) const {
+  const bool has_more = room.may_borrow && HasManyValues();
+  return ReserveFor(room.snapshot_bytes) +
+         (has_more ? kBorrowedSegments * segment_bytes_ : 0);
+}
+
+uint64_t SegmentedLog::LeastReserve(const Room& room) const {
+  const uint64_t for_snapshot = ReserveFor(room.snapshot_bytes);
+  if (!room.may_borrow || for_snapshot == 0) return for_snapshot;
+  // A snapshot can spare one segment. Where there is much to clean, only cleaning gets it.
+  const bool only_cleans = first_pending() == Token(0) && values_.IsCleaning();
+  return for_snapshot - (only_cleans || !HasManyValues() ? segment_bytes_ : 0);
+}
+
+void SegmentedLog::RefillReserve(const Room& room) {
+  if (!is_on_reserve_ || room.give_up) return;
+  const uint64_t full = FullReserve(room);
+  while (reserve_.bytes() != full) {
+    if (!reserve_.Keep(std::min(full, reserve_.bytes() + segment_bytes_)).ok())
+      return;
+  }
+  is_on_reserve_ = false;
 }
 
 absl::Status SegmentedLog::WriteToLast() {
@@ -270,10 +318,22 @@ absl::Status SegmentedLog::FillAhead(uint64_t used) {
 }
 
 absl::Status SegmentedLog::WriteToNew(const Room& room) {
-  if (!room.give_up) {
-    const absl::Status kept = reserve_.Keep(ReserveFor(room.snapshot_bytes));
-    if (!kept.ok()) return kept;
+  if (room.give_up) return BeginSegment();
+  const uint64_t before = reserve_.bytes();
+  const uint64_t full = FullReserve(room);
+  for (uint64_t kept = full;; kept -= segment_bytes_) {
+    absl::Status status = reserve_.Keep(kept);
+    if (status.ok()) status = BeginSegment();
+    if (status.ok()) is_on_reserve_ = kept < full;
+    if (!absl::IsResourceExhausted(status)) return status;
+    if (kept > LeastReserve(room)) continue;
+    // Another program would take what was given back in vain.
+    if (kept < full) reserve_.Keep(std::min(before, full)).IgnoreError();
+    return status;
   }
+}
+
+absl::Status SegmentedLog::BeginSegment() {
   SegmentHeader header = written_.HeaderHere(segments_.back().number + 1);
   header.synced = end();  // By the time that it has its name.
   const std::string bytes = absl::StrCat(EncodeSegmentHeader(header), pending_);
@@ -410,7 +470,9 @@ absl::Status SegmentedLog::EndSync() {
   for (size_t i = 0; i < removed; ++i) unneeded_.pop_front();
   removable_ -= removed;
   if (removed > 0 && unneeded_.empty()) is_short_of_room_ = false;
-  if (mark_.mark().synced == synced_ && !mark_lags_) return absl::OkStatus();
+  // If the newer slot of the mark is damaged, the other one must not name a removed segment.
+  if (mark_.mark().synced == synced_ && !mark_lags_ && removed == 0)
+    return absl::OkStatus();
   return SetMark(mark_.mark().first, synced_);
 }
 
@@ -500,6 +562,7 @@ void SegmentedLog::DropPending() {
   while (frames_.size() > written_frames_) frames_.pop_back();
   pending_.clear();
   names_pending_ = Token(0);
+  pending_index_bytes_ = 0;
   if (moves_.empty() || moves_.back().position < written_.position()) return;
   moves_.clear();
   values_.StopCleaning();

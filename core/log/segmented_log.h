@@ -16,6 +16,8 @@
 // A segment is begun only where room for a snapshot is left beside it, in
 // reserve (log_reserve.h); that is given up for a snapshot which is to make
 // room on a full disk, and some of it where the folder has no room for a name.
+// Other writes may *borrow* a few segments of the reserve, so that deletes and
+// cleaning still fit on a full disk.
 //
 // It also holds the store's long values, which stay in the records that brought them. Their
 // segments outlive Discard, until Clean has copied what is left in them (value_segments.h).
@@ -86,12 +88,16 @@ class SegmentedLog final : public ValueLog {
   struct Room {
     uint64_t snapshot_bytes = 0;  // So much it takes at most; 0: keep nothing.
     bool give_up = false;         // It is needed now.
+    bool may_borrow = false;
   };
 
   // Writes what was added. ResourceExhausted when the disk took nothing of it:
   // the log is as before, and what was added is forgotten.
   absl::Status Write(const Room& room);
   absl::Status Write() { return Write(Room{}); }
+
+  // Takes back what was borrowed, as far as the disk has room.
+  void RefillReserve(const Room& room);
 
   // Records with lower tokens are not needed any more. Whole segments of them
   // go with the next syncs: one or two with each, or all at once if the disk is full.
@@ -108,6 +114,12 @@ class SegmentedLog final : public ValueLog {
   // none if `waits` is true for the values that it would read.
   void Clean(absl::FunctionRef<bool(absl::Span<const Value>)> waits =
                  [](absl::Span<const Value>) { return false; });
+  // See ValueSegments::Evict. Returns how many files it will remove.
+  size_t Evict(uint64_t bytes);
+  // Whether the disk limits the data, and not memory alone.
+  bool HasManyValues() const {
+    return values_.usage().retired_bytes > 4 * segment_bytes_;
+  }
   const ValueSegments& values() const { return values_; }
   // Whether it has ever held a stored value.
   bool has_values() const { return has_values_; }
@@ -175,7 +187,10 @@ class SegmentedLog final : public ValueLog {
   uint64_t segment_bytes() const { return segment_bytes_; }
   size_t segments() const { return segments_.size(); }
   uint64_t reserve_bytes() const { return reserve_.bytes(); }
+  // Whether it has borrowed from the reserve, and the disk has had no room to refill it.
+  bool is_on_reserve() const { return is_on_reserve_; }
   const std::string& path() const { return directory_->path(); }
+  std::string PathOf(uint64_t number) const { return files_.PathOf(number); }
 
  private:
   // Where a record's frame begins.
@@ -217,12 +232,17 @@ class SegmentedLog final : public ValueLog {
   // Writes zeros behind what stands up to `used`, for the next small writes.
   absl::Status FillAhead(uint64_t used);
   absl::Status WriteToNew(const Room& room);
+  absl::Status BeginSegment();
   // Puts the name on disk that the last segment gets, if it gets one.
   absl::Status GiveName() const;
   // How many of unneeded_ this sync removes, once it has tried to sync the mark.
   size_t Removals() const;
   // Of the reserve, when a snapshot of that size may come.
   uint64_t ReserveFor(uint64_t snapshot_bytes) const;
+  // The same with the segments that are only there to be borrowed.
+  uint64_t FullReserve(const Room& room) const;
+  // How much of it the pending write must leave.
+  uint64_t LeastReserve(const Room& room) const;
   // OK, too, where there is no room for it: then it lags.
   absl::Status SetMark(uint64_t first, uint64_t synced,
                        bool makes_room = false);
@@ -235,6 +255,7 @@ class SegmentedLog final : public ValueLog {
   const LogIdentity identity_;
   const uint64_t segment_bytes_;
   LogReserve reserve_;
+  bool is_on_reserve_ = false;
   std::deque<SegmentHeader> segments_;
   std::unique_ptr<File> file_;  // Of the last one.
   uint64_t file_size_;
@@ -268,10 +289,12 @@ class SegmentedLog final : public ValueLog {
   bool has_values_;
   Token
       names_pending_;  // The last run that names a copy which is not written yet.
+  uint64_t pending_index_bytes_ = 0;
   ValueSegments::Policy policy_;
   // Files that join unneeded_ when no sync is running.
   std::vector<std::string> emptied_;
   std::vector<std::pair<Value, std::string>> repairs_;
+  size_t repair_bytes_ = 0;
   std::vector<Move>
       moves_;  // Their copies are one frame, which is not durable yet.
 };

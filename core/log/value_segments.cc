@@ -64,7 +64,10 @@ void ValueSegments::Remove(uint64_t number) {
 }
 
 std::optional<SyncedSegment> ValueSegments::FindRetired(uint64_t number) const {
-  const auto found = segments_.lower_bound(number);
+  auto found = segments_.lower_bound(number);
+  while (found != segments_.end() &&
+         found->second.end == found->second.header.begin)
+    ++found;
   if (found == segments_.end() || !found->second.end.has_value())
     return std::nullopt;
   const Segment& segment = found->second;
@@ -110,8 +113,7 @@ void ValueSegments::Release(Value::Shared& value) {
   segment.values[value.slot] = segment.values.back();
   segment.values.pop_back();
   segment.live_bytes -= value.size;
-  if (segment.damaged > 0)
-    segment.damaged -= damaged_.erase({value.position, &value});
+  NoteIntact(segment, value);
 }
 
 void ValueSegments::NoteNamed(uint64_t position, Token run) {
@@ -127,16 +129,21 @@ void ValueSegments::DropRunsBefore(Token token) {
 
 std::vector<uint64_t> ValueSegments::Review(const Policy& policy) {
   std::vector<uint64_t> removed;
-  usage_ = {};
+  ahead_.Clear();
+  usage_ = {.live_bytes = missing_.live_bytes,
+            .values = missing_.values.size()};
   uint64_t live = 0;  // In the retired segments that could be cleaned.
   uint64_t dead = 0;
   Segment* emptiest = nullptr;
   Segment* corrupted = nullptr;
+  Segment* of_index = nullptr;
   bool names_corrupted = missing_.is_corrupted && missing_.values.empty();
   for (auto& [number, segment] : segments_) {
     const bool is_movable = segment.values.size() > segment.damaged;
     usage_.live_bytes += segment.live_bytes;
+    usage_.values += segment.values.size();
     if (segment.is_corrupted && is_movable) corrupted = &segment;
+    if (is_movable && IsMostlyIndex(segment)) of_index = &segment;
     if (IsRemovable(segment)) {
       removed.push_back(number);
     } else if (segment.end.has_value()) {
@@ -157,21 +164,53 @@ std::vector<uint64_t> ValueSegments::Review(const Policy& policy) {
   for (const uint64_t number : removed) Remove(number);
   if (missing_.values.empty()) missing_.is_corrupted = false;
 
-  // A snapshot must free more than it leaves behind, or cleaning would never end.
+  // A snapshot should free more than it writes. On a short disk it need only free more than the
+  // partly used segments that it leaves behind, or cleaning would never end.
   const uint64_t worthwhile = 2 * (segment_bytes_ + policy.snapshot_bytes);
+  const uint64_t tolerated =
+      policy.is_short_of_room
+          ? live / 16 + std::min(worthwhile, 3 * segment_bytes_)
+          : live / 2 + worthwhile;
+  // Copies take room until a snapshot frees their originals.
   const uint64_t enough =
-      policy.is_short_of_room ? 2 * segment_bytes_ : 8 * worthwhile;
-  wants_snapshot_ =
-      names_corrupted || usage_.freeable_bytes >= std::min(worthwhile, enough);
-  const uint64_t tolerated = live / (policy.is_short_of_room ? 16 : 2);
+      policy.is_short_of_room
+          ? std::clamp(policy.free_bytes, 2 * segment_bytes_, 8 * worthwhile)
+          : 8 * worthwhile;
+  const bool cleans = dead > tolerated && usage_.freeable_bytes < enough;
+  wants_snapshot_ = names_corrupted || usage_.freeable_bytes >= worthwhile ||
+                    (policy.is_short_of_room && !cleans &&
+                     usage_.freeable_bytes > segment_bytes_);
   if (cleaned_ != nullptr) return removed;
   if (corrupted != nullptr) {
     Clean(*corrupted);
-  } else if (dead > tolerated + worthwhile && usage_.freeable_bytes < enough) {
-    // Copies take room until a snapshot frees their originals.
+  } else if (cleans) {
     Clean(*emptiest);
+  } else if (of_index != nullptr && policy.is_between_snapshots) {
+    Clean(*of_index);
   }
   return removed;
+}
+
+// The few values that were written during a snapshot would keep it on disk after the next one.
+bool ValueSegments::IsMostlyIndex(const Segment& segment) const {
+  return segment.index_bytes > segment_bytes_ / 2 &&
+         segment.live_bytes < segment.index_bytes / 2 &&
+         segment.header.number != segments_.rbegin()->first;
+}
+
+std::vector<uint64_t> ValueSegments::Evict(uint64_t bytes) {
+  std::vector<uint64_t> evicted;
+  for (auto& [number, segment] : segments_) {
+    if (bytes == 0 || !segment.end.has_value()) break;
+    if (segment.bytes() == 0) continue;
+    bytes -= std::min(bytes, segment.bytes());
+    segment.end = segment.header.begin;
+    for (Value::Shared* const value : segment.values)
+      NoteDamaged(segment, *value, {});
+    files_.Close(number);
+    evicted.push_back(number);
+  }
+  return evicted;
 }
 
 void ValueSegments::Clean(Segment& segment) {
@@ -191,7 +230,7 @@ std::vector<Value> ValueSegments::NextToMove(size_t bytes_max) {
        it != cleaned_->values.rend() && bytes < bytes_max &&
        next.size() < Lowered(Knob::kCleanedValues, kMovedValuesMax);
        ++it) {
-    if (damaged_.contains({(*it)->position, *it})) continue;
+    if ((*it)->is_damaged != 0) continue;
     bytes += next.emplace_back(*it).size();
   }
   if (next.empty()) cleaned_ = nullptr;
@@ -200,40 +239,44 @@ std::vector<Value> ValueSegments::NextToMove(size_t bytes_max) {
 
 // --- Reading, and damage ---
 
-absl::Status ValueSegments::ReadFrom(const Segment& segment,
-                                     const Value::Shared& value,
-                                     std::string& to) {
-  if (&segment == &missing_)
+ValueExtent ValueSegments::ExtentOf(const Value::Shared& value) {
+  const SegmentHeader& header = SegmentAt(value.position).header;
+  return {value.position, header.number,
+          kSegmentHeaderBytes + value.position - header.begin, value.size};
+}
+
+absl::Status ValueSegments::ReadChecked(const Value::Shared& value,
+                                        std::string& to) {
+  if (value.is_damaged != 0 && IsInNoFile(value))
     return absl::DataLossError("the file of a value is missing");
-  const uint64_t number = segment.header.number;
-  const uint64_t at =
-      kSegmentHeaderBytes + value.position - segment.header.begin;
-  absl::StatusOr<std::string> bytes = files_.Read(number, at, value.size);
+  absl::StatusOr<std::string> bytes = std::string();
+  if (!ahead_.Take(value.position, *bytes)) {
+    const ValueExtent extent = ExtentOf(value);
+    bytes = files_.Read(extent.segment, extent.offset, extent.size);
+  }
   if (!bytes.ok()) return bytes.status();
   if (bytes->size() != value.size || Crc32c(*bytes) != value.crc) {
-    return absl::DataLossError(
-        absl::StrCat("corrupted value at byte ", at, ": checksum mismatch"));
+    return absl::DataLossError(absl::StrCat("corrupted value at byte ",
+                                            ExtentOf(value).offset,
+                                            ": checksum mismatch"));
   }
   to = *std::move(bytes);
   return absl::OkStatus();
 }
 
-std::optional<std::pair<std::string, uint64_t>> ValueSegments::FindUncached(
-    const Value& value) {
-  if (!Holds(value)) return std::nullopt;
-  const uint64_t position = value.shared()->position;
-  const SegmentHeader& header = SegmentAt(position).header;
-  const uint64_t at = kSegmentHeaderBytes + position - header.begin;
-  // The pages of a value come and go together, but for those that it shares with a neighbour.
-  if (header.number == 0 ||
-      files_.IsCached(header.number, at + value.size() / 2))
-    return std::nullopt;
-  return {{files_.PathOf(header.number), at}};
+std::vector<ValueExtent> ValueSegments::ReadCached(
+    absl::Span<const Value> values) {
+  std::vector<ValueExtent> wanted;
+  wanted.reserve(values.size());
+  for (const Value& value : values) {
+    if (Holds(value) && !value.is_damaged())
+      wanted.push_back(ExtentOf(*value.shared()));
+  }
+  return ahead_.Fill(std::move(wanted));
 }
 
 bool ValueSegments::Read(Value::Shared& value, std::string& to) {
-  Segment& segment = SegmentAt(value.position);
-  absl::Status status = ReadFrom(segment, value, to);
+  absl::Status status = ReadChecked(value, to);
   if (status.ok()) return true;
   if (absl::IsResourceExhausted(status)) {
     // No descriptor was free. The file is intact, and the next Review resumes the cleaning.
@@ -241,13 +284,14 @@ bool ValueSegments::Read(Value::Shared& value, std::string& to) {
     StopCleaning();
     return false;
   }
-  NoteDamaged(segment, value, std::move(status));
+  NoteDamaged(SegmentAt(value.position), value, std::move(status));
   return false;
 }
 
 void ValueSegments::NoteDamaged(Segment& segment, Value::Shared& value,
                                 absl::Status why) {
   if (damaged_.emplace(value.position, &value).second) ++segment.damaged;
+  value.is_damaged = 1;
   // No file is to blame, and after a restart an obsolete snapshot may name such a value.
   if (IsInNoFile(value)) {
     last_failure_ = absl::DataLossError(
@@ -260,6 +304,12 @@ void ValueSegments::NoteDamaged(Segment& segment, Value::Shared& value,
       why.code(), absl::StrCat(files_.PathOf(number), ": ", why.message()));
   if (!std::exchange(segment.is_corrupted, true))
     failures_.push_back({number, std::move(why)});
+}
+
+void ValueSegments::NoteIntact(Segment& segment, Value::Shared& value) {
+  if (value.is_damaged == 0) return;
+  value.is_damaged = 0;
+  segment.damaged -= damaged_.erase({value.position, &value});
 }
 
 void ValueSegments::Exit() {
@@ -283,9 +333,7 @@ std::vector<Value> ValueSegments::Damaged(size_t count_max) {
   auto failed = values.begin();
   for (std::string bytes; failed != values.end() && failed->Read(bytes);
        ++failed) {
-    Value::Shared* const value = failed->shared();
-    SegmentAt(value->position).damaged -=
-        damaged_.erase({value->position, value});
+    NoteIntact(SegmentAt(failed->shared()->position), *failed->shared());
   }
   values.erase(values.begin(), failed);
   return values;

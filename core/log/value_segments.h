@@ -5,7 +5,8 @@
 // values. To *clean* it, the log copies these to its end. Retired segments need not be consecutive,
 // so the emptiest one is cleaned first, and values that never change are never copied.
 //
-// Invariant: a segment stays while a handle refers to it, or a run of a snapshot that is kept.
+// Invariant: a segment stays while a handle refers to it, or a run of a snapshot that is kept,
+// unless it is evicted.
 
 #ifndef DISTDB_CORE_LOG_VALUE_SEGMENTS_H_
 #define DISTDB_CORE_LOG_VALUE_SEGMENTS_H_
@@ -23,6 +24,7 @@
 #include "absl/status/status.h"
 #include "core/log/log_format.h"
 #include "core/log/log_reader.h"
+#include "core/log/read_ahead.h"
 #include "core/log/segment_files.h"
 #include "core/types.h"
 #include "core/value.h"
@@ -35,6 +37,9 @@ class ValueSegments final : public Value::Source {
   struct Policy {
     uint64_t snapshot_bytes = 0;  // About what the next one takes.
     bool is_short_of_room = false;
+    uint64_t free_bytes = 0;  // Of the disk, if it is short.
+    // No snapshot is being written, so copies do not land between its records.
+    bool is_between_snapshots = false;
   };
   struct Failure {
     uint64_t segment = 0;
@@ -43,6 +48,7 @@ class ValueSegments final : public Value::Source {
   struct Usage {
     uint64_t retired_bytes = 0;
     uint64_t live_bytes = 0;  // Of the values in all segments.
+    uint64_t values = 0;
     // Of retired segments that only a snapshot still refers to.
     uint64_t freeable_bytes = 0;
   };
@@ -68,9 +74,12 @@ class ValueSegments final : public Value::Source {
   bool Holds(const Value& value) const {
     return value.shared()->source == this;
   }
-  // The path of its file and its offset there, if a read would wait for the disk.
-  std::optional<std::pair<std::string, uint64_t>> FindUncached(
-      const Value& value);
+  // Reads ahead those that are in the page cache, and returns where the others lie.
+  std::vector<ValueExtent> ReadCached(absl::Span<const Value> values);
+  // An INDEX record of that size lies at this position.
+  void NoteIndex(uint64_t position, uint64_t size) {
+    SegmentAt(position).index_bytes += size;
+  }
   void NoteNamed(uint64_t position, Token run);
   void DropRunsBefore(Token token);
 
@@ -84,6 +93,9 @@ class ValueSegments final : public Value::Source {
   // The next values of that segment. None: it is done, until the next Review.
   std::vector<Value> NextToMove(size_t bytes_max);
   void StopCleaning() { cleaned_ = nullptr; }
+  // Gives up the oldest retired segments, of at least that size, and returns them. Their values
+  // count as damaged, so that those which stay in use are fetched from peers.
+  std::vector<uint64_t> Evict(uint64_t bytes);
 
   // All values leave that segment, however full it is.
   void NoteCorrupted(uint64_t number);
@@ -99,6 +111,7 @@ class ValueSegments final : public Value::Source {
     std::optional<uint64_t> end;         // Set once it is retired.
     std::vector<Value::Shared*> values;  // By their `slot`.
     uint64_t live_bytes = 0;
+    uint64_t index_bytes = 0;
     uint64_t values_end = 0;  // Of all that were ever placed here.
     size_t damaged = 0;
     Token named_by;  // The last run that names a value here.
@@ -122,12 +135,15 @@ class ValueSegments final : public Value::Source {
   bool IsRemovable(const Segment& segment) const;
   void Remove(uint64_t number);
   void Clean(Segment& segment);
-  absl::Status ReadFrom(const Segment& segment, const Value::Shared& value,
-                        std::string& to);
+  bool IsMostlyIndex(const Segment& segment) const;
+  ValueExtent ExtentOf(const Value::Shared& value);
+  absl::Status ReadChecked(const Value::Shared& value, std::string& to);
   void NoteDamaged(Segment& segment, Value::Shared& value, absl::Status why);
+  void NoteIntact(Segment& segment, Value::Shared& value);
 
   SegmentFiles& files_;
   const uint64_t segment_bytes_;
+  ReadAhead ahead_{&files_};
   std::map<uint64_t, Segment> segments_;  // By number.
   std::map<uint64_t, Segment*> by_begin_;
   Segment missing_;  // Takes the positions before the first one.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -43,7 +44,7 @@ class ValueSegmentsTest : public ::testing::Test {
   }
 
   bool Commit() {
-    return log_->Write().ok() && log_->BeginSync(/*mark=*/true).ok() &&
+    return log_->Write(room_).ok() && log_->BeginSync(/*mark=*/true).ok() &&
            log_->Sync().ok() && log_->EndSync().ok();
   }
 
@@ -51,8 +52,8 @@ class ValueSegmentsTest : public ::testing::Test {
     return std::string(500, static_cast<char>('0' + key));
   }
 
-  void PutAll() {
-    for (int key = 0; key < kKeys; ++key) {
+  void PutAll(int keys = kKeys) {
+    for (int key = 0; key < keys; ++key) {
       const Token token = log_->last() + 1;
       log_->Add({.token = token, .payload = Payload("head" + BytesOf(key))});
       ASSERT_TRUE(Commit());
@@ -77,12 +78,12 @@ class ValueSegmentsTest : public ::testing::Test {
 
   // Cleans and removes what it can.
   bool Settle() {
-    log_->Review({});
+    log_->Review(policy_);
     while (log_->WantsCleaning() || log_->HasUnsyncedMark()) {
       log_->Clean();
       if (!Commit()) return false;
     }
-    log_->Review({});
+    log_->Review(policy_);
     return true;
   }
 
@@ -94,6 +95,12 @@ class ValueSegmentsTest : public ::testing::Test {
     for (const auto& [key, value] : values_)
       EXPECT_EQ(ValueReader().Read(value), BytesOf(key)) << key;
   }
+  size_t CountUnreadable() {
+    std::string bytes;
+    return std::ranges::count_if(values_, [&](const auto& each) {
+      return !each.second.Read(bytes) || bytes != BytesOf(each.first);
+    });
+  }
   bool HasFile(uint64_t number) const {
     return disk_->Find(SegmentName(number)) != nullptr;
   }
@@ -102,6 +109,8 @@ class ValueSegmentsTest : public ::testing::Test {
   std::unique_ptr<SegmentedLog> log_;
   std::map<int, Value> values_;
   size_t recovered_ = 0;
+  SegmentedLog::Room room_;
+  ValueSegments::Policy policy_;
 };
 
 TEST_F(ValueSegmentsTest, AStartReadsNoSegmentThatOnlyHoldsValues) {
@@ -224,6 +233,172 @@ TEST_F(ValueSegmentsTest, AnEarlierReleaseRefusesTheMarkBeforeItRemovesAFile) {
   const std::string mark = disk_->Read(kSyncMarkName);
   const size_t slot = DecodeSyncMark(mark)->slot * kSyncMarkBytes / 2;
   EXPECT_FALSE(DecodePreamble("distdbmk", mark.substr(slot)).ok());
+}
+
+TEST_F(ValueSegmentsTest,
+       CleaningBorrowsFromTheReserveOfAFullDiskAndRefillsIt) {
+  room_ = {.snapshot_bytes = kFileBytes, .may_borrow = true};
+  PutAll(200);
+  ASSERT_TRUE(Snapshot());
+  const uint64_t full = disk_->used();
+  disk_->SetCapacity(full);
+  std::erase_if(values_, [](const auto& each) { return each.first % 5 < 3; });
+  policy_.is_short_of_room = true;
+  ASSERT_TRUE(Settle());
+  EXPECT_TRUE(log_->is_on_reserve());
+  for (int round = 0; log_->values().WantsSnapshot(); ++round) {
+    ASSERT_LT(round, 30);
+    ASSERT_TRUE(Snapshot());
+  }
+  log_->RefillReserve(room_);
+  EXPECT_FALSE(log_->is_on_reserve());
+  EXPECT_LT(disk_->used(), full / 4 * 3);
+  Start();
+  ExpectAllReadable();
+}
+
+TEST_F(ValueSegmentsTest, BorrowingLeavesTheRoomForASnapshot) {
+  room_ = {.snapshot_bytes = 2 * kFileBytes, .may_borrow = true};
+  PutAll(100);
+  disk_->SetCapacity(disk_->used());
+  do {
+    log_->Add({.token = log_->last() + 1, .payload = Payload(BytesOf(0))});
+  } while (Commit());
+  EXPECT_GT(log_->reserve_bytes(), room_.snapshot_bytes);
+  room_.give_up = true;
+  EXPECT_TRUE(Snapshot());
+}
+
+TEST_F(ValueSegmentsTest, EvictionFreesSpaceAndLeavesValuesThatCanBeRepaired) {
+  for (const bool restarts : {false, true}) {
+    PutAll();
+    const uint64_t before = disk_->used();
+    EXPECT_GE(log_->Evict(2 * kFileBytes), 2u);
+    ASSERT_TRUE(Settle());
+    EXPECT_LT(disk_->used(), before - kFileBytes);
+    if (restarts) Start();
+    EXPECT_GT(CountUnreadable(), 0u);
+    for (const Value& value : log_->Damaged(kKeys))
+      log_->Repair(value, BytesOf(value.digest().bytes[0]));
+    ASSERT_TRUE(Settle() && Snapshot());
+    Start();
+    ExpectAllReadable();
+  }
+}
+
+TEST_F(ValueSegmentsTest, AValueWrittenDuringASnapshotDoesNotKeepThatOnDisk) {
+  PutAll(
+      200);  // So many that ordinary cleaning tolerates another dead segment.
+  const Token token = log_->last() + 2;
+  log_->Add({.token = log_->last() + 1,
+             .kind = RecordKind::kSnapshotEntries,
+             .payload = Payload(std::string(3'400, 'i'), {values_[1]})});
+  log_->Add({.token = token, .payload = Payload(BytesOf(0))});
+  ASSERT_TRUE(Commit() && log_->Place(values_[0], token, 0));
+  uint64_t number = 1'000;
+  while (!HasFile(number)) --number;
+  log_->Add({.token = token + 1, .payload = Payload(BytesOf(0))});
+  policy_.is_between_snapshots = true;
+  ASSERT_TRUE(Commit() && Settle() && Snapshot());
+  EXPECT_FALSE(HasFile(number));
+  ExpectAllReadable();
+}
+
+TEST_F(ValueSegmentsTest,
+       ABadByteCostsOneValueUnlessItIsInARecordThatAStartNeeds) {
+  PutAll();
+  log_->Repair(values_[0], BytesOf(0));
+  ASSERT_TRUE(Settle() && log_->Close().ok());
+  std::map<std::string, std::string> files;
+  for (const std::string& name : disk_->List()) files[name] = disk_->Read(name);
+  const std::string first =
+      SegmentName(DecodeSyncMark(files[kSyncMarkName])->first);
+  const size_t records = (Start(), recovered_);
+  for (const auto& [name, intact] : files) {
+    const size_t copy = intact.find(BytesOf(0));
+    for (size_t at = 0; at < intact.size();
+         at += at % 4096 < 110 ? 1 : 32 - at % 32) {
+      SCOPED_TRACE(name + " " + std::to_string(at));
+      log_ = nullptr;
+      for (const auto& [each, bytes] : files) disk_->Overwrite(each, bytes);
+      std::string damaged = intact;
+      damaged[at] ^= 0x55;
+      disk_->Overwrite(name, damaged);
+      const bool may_refuse = name >= first && name != kSyncMarkName &&
+                              at >= kSegmentHeaderBytes &&
+                              (at < copy || at >= copy + 500);
+      if (may_refuse &&
+          !SegmentedLog::Open(disk_->NewDirectory(), {7, NodeId(1), Epoch(1)},
+                              kFileBytes)
+               .ok())
+        continue;
+      ASSERT_NO_FATAL_FAILURE(Start());
+      ASSERT_EQ(recovered_, records);
+      ASSERT_LE(CountUnreadable(), 1u);
+    }
+  }
+}
+
+TEST_F(ValueSegmentsTest, ALostStartOfAFileCostsOnlyTheValuesInIt) {
+  PutAll();
+  for (const uint64_t number : {1, 3}) {
+    std::string file = disk_->Read(SegmentName(number));
+    disk_->Overwrite(SegmentName(number), file.replace(0, 1024, 1024, '\0'));
+  }
+  Start();
+  EXPECT_EQ(CountUnreadable(), 4u);
+}
+
+TEST_F(ValueSegmentsTest, EitherSlotOfTheMarkSufficesAfterSegmentsWereRemoved) {
+  for (const size_t slot : {0, 1}) {
+    values_.clear();
+    for (int i = 0; i < 3; ++i) {
+      log_->Add({.token = log_->last() + 1,
+                 .payload = Payload(std::string(4'000, 'x'))});
+      ASSERT_TRUE(Commit());
+    }
+    log_->Discard(log_->last());
+    ASSERT_TRUE(log_->Close().ok() && Settle());
+    std::string mark = disk_->Read(kSyncMarkName);
+    mark[slot * kSyncMarkBytes / 2] ^= 1;
+    disk_->Overwrite(kSyncMarkName, mark);
+    ASSERT_NO_FATAL_FAILURE(Start());
+  }
+}
+
+TEST_F(ValueSegmentsTest, ARecordWhoseKindWasDamagedIsNotTakenForValues) {
+  log_->Add({.token = Token(1),
+             .kind = RecordKind::kHeld,
+             .instance = {Epoch(1), NodeId(1), Seq(0)},
+             .payload = Payload(BytesOf(0))});
+  ASSERT_TRUE(Commit() && log_->Close().ok());
+  std::string file = disk_->Read(SegmentName(1));
+  file[kSegmentHeaderBytes + kLogFrameHeaderBytes] =
+      static_cast<char>(0x80 | static_cast<int>(RecordKind::kValues));
+  disk_->Overwrite(SegmentName(1), file);
+  EXPECT_FALSE(SegmentedLog::Open(disk_->NewDirectory(),
+                                  {7, NodeId(1), Epoch(1)}, kFileBytes)
+                   .ok());
+}
+
+TEST_F(ValueSegmentsTest, CachedNeighboursAreReadTogetherAndOnlyOnce) {
+  PutAll();
+  std::vector<Value> all;
+  for (const auto& [key, value] : values_) all.insert(all.begin(), value);
+  size_t reads = 0;
+  disk_->SetReadFault([&](uint64_t, std::string&) {
+    ++reads;
+    return absl::OkStatus();
+  });
+  EXPECT_TRUE(log_->values().ReadCached(all).empty());
+  ExpectAllReadable();
+  EXPECT_LT(reads, disk_->List().size());
+
+  disk_->SetReadFault([](uint64_t, std::string& bytes) {
+    bytes.pop_back();
+    return absl::OkStatus();
+  });
+  EXPECT_EQ(log_->values().ReadCached(all).size(), all.size());
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "core/check.h"
+#include "core/event.h"
 #include "core/little_endian.h"
 #include "core/ordered/checkpoint_header.h"
 #include "core/ordered/configuration.h"
@@ -33,9 +34,17 @@ bool Checkpoints::CanStart(bool soon) const {
          !node_.configuration.pending().has_value();
 }
 
-void Checkpoints::NoteApplied(uint64_t bytes_before) {
+void Checkpoints::NoteApplied(const Entry& entry, uint64_t bytes_before) {
   DISTDB_CHECK(!is_due_, "no entry is applied while a checkpoint is due");
   applied_at_ = node_.now;
+  // New checkpoints would displace one that is being downloaded.
+  if (requests_.NoteApplied(entry) && CanStart(/*soon=*/true) &&
+      !store_.IsTransferring(log_.entries().base(), node_.now, IdleTime(),
+                             node_.RetryInterval())) {
+    is_due_ = true;
+    rank_ = kOptionalRank;
+    return;
+  }
   // With powers of two, nodes with different intervals still share some entries.
   const uint64_t interval = std::bit_ceil(uint64_t{writer_.LogBytes()});
   if (log_.applied_bytes() / interval == bytes_before / interval) return;
@@ -90,7 +99,20 @@ void Checkpoints::Abort() {
   if (writer_.is_under_way() && !writer_.IsEnding()) writer_.GiveUp();
 }
 
+void Checkpoints::FreeSpace(bool is_short) {
+  if (is_short) short_until_ = node_.now + CheckpointRequests::kPeriod;
+  const bool member_lags =
+      (node_.others() & node_.peers.up()) != node_.others() ||
+      replicated_index() < latest_index();
+  // A full disk takes no request, and a node whose disk is full may be the one that lags.
+  if (member_lags && node_.HasProtocol2() && node_.configuration.IsVoter() &&
+      node_.CanVote() && !node_.wal.journal().full())
+    return requests_.Want();
+  writer_.WantSpace();
+}
+
 void Checkpoints::MaybeStart(Effects& effects) {
+  requests_.MaybePropose(effects);
   if ((!is_due_ && !writer_.IsOverdue()) || !CanStart()) return;
   const Configuration& configuration = node_.configuration;
   State state{.place = log_.chain().PlaceAt(log_.applied_index()),
@@ -106,10 +128,14 @@ void Checkpoints::MaybeStart(Effects& effects) {
 void Checkpoints::Start(const State& state, bool is_local, Effects& effects) {
   is_due_ = false;
   const sequence::Log& entries = log_.entries();
+  // Otherwise the earlier entries would stay on disk until one more checkpoint.
+  sheds_ =
+      node_.now < short_until_ && (!is_local || !node_.configuration.IsVoter());
   const CheckpointHeader header{
       .state = state,
-      .base = transfer_.IsWriting() ? state.place
-                                    : log_.chain().PlaceAt(entries.base()),
+      .base = transfer_.IsWriting() || sheds_
+                  ? state.place
+                  : log_.chain().PlaceAt(entries.base()),
       .view = node_.view(),
       .installed = node_.views.installed(),
       .accepted_index = log_.accepted_index(),
@@ -177,6 +203,13 @@ void Checkpoints::WriteDownload(Effects& effects) {
 bool Checkpoints::NoteDurable(const Record& record) {
   const bool is_complete = writer_.Finish(record);
   Track(record);
+  if (is_complete) {
+    shed_index_ = sheds_ ? latest_index() : 0;
+    pinned_ = compactor_.pinned();
+    discarded_ = Token(0);
+    // Nobody downloads the checkpoints of a node that does not vote.
+    if (!node_.configuration.IsVoter()) store_.SetStable(shed_index_);
+  }
   return is_complete;
 }
 
@@ -283,6 +316,11 @@ void Checkpoints::HandleLoaded(const Record& record, Effects& effects) {
 }
 
 void Checkpoints::HandleLoadFailed(Token token, Effects& effects) {
+  if (token == LoadFailed::kFreeSpace || token == LoadFailed::kShortOfSpace) {
+    FreeSpace(token == LoadFailed::kShortOfSpace ||
+              !node_.configuration.IsVoter());
+    return MaybeStart(effects);
+  }
   if (token != Token(0) && !store_.NoteUnread(token)) return;
   writer_.Want();  // A new checkpoint replaces the unreadable one.
   MaybeStart(effects);
@@ -339,14 +377,20 @@ void Checkpoints::CompactLog() {
   }
   if (store_.stable() > entries.base() && PinsTooMuch())
     log_.Compact(std::min(store_.stable(), applied));
+  if (const Index shed = std::min({shed_index_, store_.stable(), applied});
+      shed > entries.base())
+    log_.Compact(shed);
   log_.CompactDigests();
 }
 
-void Checkpoints::DiscardRecords(Effects& effects) const {
-  if (empty()) return;
-  effects.snapshots_before = std::min(writer_.begin(), store_.begin());
-  effects.discard_before =
-      std::min(effects.snapshots_before, compactor_.pinned());
+void Checkpoints::DiscardRecords(Effects& effects) {
+  // Entries in memory may be read from their records.
+  if (empty() || pinned_ == Token(0) || log_.entries().base() < shed_index_)
+    return;
+  const Token before = std::min(writer_.begin(), store_.begin());
+  if (std::exchange(discarded_, before) == before) return;
+  effects.snapshots_before = before;
+  effects.discard_before = std::min(before, pinned_);
 }
 
 void Checkpoints::Reset() {
@@ -354,6 +398,7 @@ void Checkpoints::Reset() {
   transfer_.Cancel();
   is_due_ = false;
   writing_ = {};
+  shed_index_ = 0;
   store_ = CheckpointStore();
 }
 

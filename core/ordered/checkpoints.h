@@ -3,7 +3,8 @@
 // The log determines where all nodes take checkpoints. One is *mandatory* after a reconfiguration
 // or a readmission, by which a machine without data asks for it: a node takes it whatever its disk
 // is doing, and again if it crashes meanwhile, unless a later mandatory one replaces it. One is
-// optional whenever the applied log has grown by a power of two in bytes. A node also takes local
+// optional whenever the applied log has grown by a power of two in bytes, and where a voter has
+// requested one (checkpoint_requests.h). A node also takes local
 // ones at any index, to free its disk or memory, on which nobody relies.
 //
 // Any number of observers may be Byzantine, and could replace each checkpoint before it is
@@ -31,6 +32,7 @@
 #include "core/effects.h"
 #include "core/node_set.h"
 #include "core/ordered/attestations.h"
+#include "core/ordered/checkpoint_requests.h"
 #include "core/ordered/checkpoint_store.h"
 #include "core/ordered/log_fetcher.h"
 #include "core/ordered/messages.h"
@@ -53,13 +55,14 @@ class Checkpoints {
  public:
   Checkpoints(const NodeState& node, const Attestations& attestations,
               const LogFetcher& fetcher, VotedLog* log, SnapshotWriter* writer,
-              StateTransfer* transfer)
+              StateTransfer* transfer, Proposer* proposer)
       : node_(node),
         attestations_(attestations),
         fetcher_(fetcher),
         log_(*log),
         writer_(*writer),
         transfer_(*transfer),
+        requests_(node, proposer),
         compactor_(node.config),
         sum_(node.config.digester) {}
 
@@ -70,8 +73,8 @@ class Checkpoints {
   Index stable_index() const { return store_.stable(); }
   Index replicated_index() const { return compactor_.replicated_index(); }
 
-  // Taking checkpoints. An entry was applied to a log of `bytes_before`.
-  void NoteApplied(uint64_t bytes_before);
+  // Taking checkpoints. The entry was applied to a log of `bytes_before`.
+  void NoteApplied(const Entry& entry, uint64_t bytes_before);
   // The entry just applied is this readmission.
   void NoteReadmission(const Entry& entry);
   // Takes a mandatory one at the applied index.
@@ -113,13 +116,14 @@ class Checkpoints {
   // The log may be over its hard limit only because an attestation was lost.
   void AskForAttestations(Effects& effects) const;
   // Frees the records that neither recovery nor a kept checkpoint needs.
-  void DiscardRecords(Effects& effects) const;
+  void DiscardRecords(Effects& effects);
   void Reset();
 
   void Fields(auto& archive) {
     archive(compactor_, store_, is_due_, rank_, writing_, state_, sum_,
             pieces_written_, requested_since_, last_request_at_,
-            taken_on_request_, applied_at_);
+            taken_on_request_, applied_at_, requests_, short_until_, sheds_,
+            shed_index_, pinned_, discarded_);
   }
 
  private:
@@ -131,6 +135,7 @@ class Checkpoints {
   bool CanStart(bool soon = false) const;
   void Start(const State& state, bool is_local, Effects& effects);
   void Abort();
+  void FreeSpace(bool is_short);
   void TakeIfAskedForLong(NodeId peer);
   void Clean() { store_.Clean(replicated_index(), node_.now, IdleTime()); }
   Index latest_index() const { return empty() ? 0 : store_.all().back().index; }
@@ -149,11 +154,21 @@ class Checkpoints {
   VotedLog& log_;
   SnapshotWriter& writer_;
   StateTransfer& transfer_;
+  CheckpointRequests requests_;
   sequence::Compactor compactor_;
   CheckpointStore store_;
   bool is_due_ = false;
   int rank_ = 0;  // Of the checkpoint that is due or being written.
+  // Until then this node is short of space, and keeps no entries before a stable checkpoint.
+  Time short_until_;
+  // Of the latest checkpoint: its index if it was taken then, and the first record that recovery
+  // from it needs.
+  Index shed_index_ = 0;
+  Token pinned_;
+  Token
+      discarded_;  // The last Effects::snapshots_before since that checkpoint.
   // The checkpoint being written.
+  bool sheds_ = false;
   Checkpoint writing_;
   State state_;
   StateSum sum_;

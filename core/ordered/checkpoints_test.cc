@@ -18,7 +18,7 @@ TEST_F(CheckpointsTest, TwoNodesButNotOneProveTheLocalStateCorrupted) {
   log_.Commit(1, CommitReason::kQuorum);
   log_.ApplyNext();
   checkpoints_.TakeHere();
-  EXPECT_DEATH(checkpoints_.NoteApplied(0), "checkpoint is due");
+  EXPECT_DEATH(checkpoints_.NoteApplied(Entry(), 0), "checkpoint is due");
   checkpoints_.MaybeStart(effects_);
   Sync();
   Store store;

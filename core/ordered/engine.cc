@@ -416,6 +416,7 @@ void Engine::Advance(Effects& effects) {
   if (readmission_.IsAsking() && !LacksState()) readmission_.NoteHasState();
   UpdateTimers();
   ScheduleRetransmission();
+  checkpoints_.DiscardRecords(effects);
   checkpoints_.WriteDownload(effects);
   checkpoints_.MaybeStart(effects);
   certificates_.Advance(effects);
@@ -443,7 +444,7 @@ void Engine::ApplyCommitted(Effects& effects) {
       readmission_.NoteApplied(entry, effects);
       checkpoints_.NoteReadmission(entry);
     } else {
-      checkpoints_.NoteApplied(bytes_before);
+      checkpoints_.NoteApplied(entry, bytes_before);
     }
     if (entry.ListsMembers()) {
       reconfiguration_.NoteApplied(entry, effects);
@@ -518,7 +519,6 @@ void Engine::CompleteCheckpoint(Effects& effects) {
   checkpoints_.AttestLatest(effects);
   if (!checkpoints_.CompareWithPeers()) DiscardState(effects);
   Compact();
-  checkpoints_.DiscardRecords(effects);
 }
 
 void Engine::InstallCheckpoint(Effects& effects) {

@@ -88,6 +88,7 @@ class Engine final : public Replicator {
   }
   void HandleLoadFailed(Token token, Effects& effects) override {
     checkpoints_.HandleLoadFailed(token, effects);
+    UpdateTimers();
   }
   void HandlePeerUp(NodeId peer, Effects& effects) override;
   void HandlePeerDown(NodeId peer) override;
@@ -216,7 +217,8 @@ class Engine final : public Replicator {
   StateTransfer transfer_{node_, &attestations_, &node_.wal.values()};
   LogFetcher fetcher_{node_, &view_changes_, &normal_case_, &monitor_};
   Checkpoints checkpoints_{node_,      attestations_,          fetcher_,
-                           &node_.log, &node_.wal.snapshots(), &transfer_};
+                           &node_.log, &node_.wal.snapshots(), &transfer_,
+                           &proposer_};
   ViewChanger view_changer_{node_,         &node_.views,   &node_.log,
                             &node_.wal,    &view_changes_, &monitor_,
                             &normal_case_, &fetcher_};

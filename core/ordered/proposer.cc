@@ -11,6 +11,7 @@
 #include "core/digest.h"
 #include "core/message.h"
 #include "core/node_set.h"
+#include "core/ordered/checkpoint_requests.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/proofs.h"
 #include "core/sequence/index.h"
@@ -62,8 +63,9 @@ bool IsOpening(const NodeState& node, NodeId origin) {
 }
 
 std::string WithStamp(absl::string_view batch, WallTime time) {
-  if (IsWellFormedTick(batch))
-    return std::string(batch);  // It has the time before its barrier.
+  // A tick has the time before its barrier.
+  if (IsWellFormedTick(batch) || IsCheckpointRequest(batch))
+    return std::string(batch);
   return WithTimestamp(batch, Timestamp(static_cast<uint64_t>(time.value())));
 }
 

@@ -300,7 +300,13 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
 }
 
 void Engine::HandleLoadFailed(Token token, Effects& effects) {
-  if (token == Token(0)) return snapshotter_.Request(effects);
+  if (token == LoadFailed::kShortOfSpace) {
+    shed_index_ = node_.log.applied_index();
+    node_.wal.snapshots().WantSpace();
+    return snapshotter_.MaybeStart(effects);
+  }
+  if (token == Token(0) || token == LoadFailed::kFreeSpace)
+    return snapshotter_.Request(effects);
   if (token == LoadFailed::kRecoveredEntry) return CompactRecovered(effects);
   if (const auto follower = sender_.HandleLoadFailed(token)) {
     replication_.SendSnapshot(*follower, effects);
@@ -427,7 +433,8 @@ void Engine::Compact(Index replicated) {
   const Index applied = node_.log.applied_index();
   sequence::Compactor& compactor = node_.compactor;
   node_.log.Compact(compactor.Advance(replicated, entries, applied));
-  if (!compactor.ExceedsSoftLimit(entries)) return;
+  if (!compactor.ExceedsSoftLimit(entries) && shed_index_ <= entries.base())
+    return;
   Index covered = snapshotter_.latest().index;
   if (const StoredSnapshot* const sent = sender_.snapshot();
       sent != nullptr && sent->index < covered) {
@@ -443,6 +450,8 @@ void Engine::Compact(Index replicated) {
     if (node_.IsLeader()) connected.push_back(replication_.MatchOf(peer));
   }
   node_.log.Compact(compactor.Shed(entries, applied, covered, connected));
+  if (const Index shed = std::min(shed_index_, covered); shed > entries.base())
+    node_.log.Compact(shed);
 }
 
 void Engine::CompleteSnapshot(Effects& effects) {

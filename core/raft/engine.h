@@ -131,7 +131,7 @@ class Engine final : public Replicator {
   void Fields(auto& archive) {
     archive(node_, follower_, receiver_, snapshotter_, sender_, replication_,
             reads_, timer_, reconfiguration_, proposer_, election_, has_ticked_,
-            recovered_index_);
+            recovered_index_, shed_index_);
   }
 
   // For an operator and for checkers.
@@ -187,6 +187,8 @@ class Engine final : public Replicator {
                      &replication_, &reads_,     &reconfiguration_};
   bool has_ticked_ = false;
   sequence::Index recovered_index_ = 0;  // The end of the log at the start.
+  // Up to here entries are kept for no follower, once a snapshot covers them.
+  sequence::Index shed_index_ = 0;
 };
 
 }  // namespace distdb::raft

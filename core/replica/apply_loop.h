@@ -49,7 +49,8 @@ class ApplyLoop {
     StateMarks& marks;
     HybridClock& clock;
   };
-  explicit ApplyLoop(const Uses& uses) : uses_(uses) {}
+  explicit ApplyLoop(const Uses& uses)
+      : uses_(uses), slicer_(uses.config.digester) {}
 
   bool is_busy() const { return !work_.done(); }
   bool awaits_repair() const { return slicer_.awaited().has_value(); }

@@ -99,26 +99,48 @@ void MemoryGate::NoteRefused(const Command& command) {
   if (bytes <= max_ / 2) refused_bytes_ = bytes;
 }
 
-std::optional<NodeId> MemoryGate::ShortOfDisk() const {
-  if (!holds_values_) return std::nullopt;
-  if (is_disk_nearly_full_) return self_;
-  std::optional<NodeId> peer;
-  int count = 0;
-  for (const auto& [node, report] : reports_) {
-    if (!report.memory.is_disk_nearly_full ||
-        !quorum_->Counts(node, report.key))
-      continue;
-    peer = node;
-    ++count;
+void MemoryGate::HearDisk(NodeId peer, const std::string& key,
+                          bool is_nearly_full) {
+  short_disks_.erase(peer);
+  if (is_nearly_full) short_disks_[peer] = key;
+}
+
+NodeSet MemoryGate::VotersShortOfDisk() const {
+  NodeSet nodes = disk_.is_short ? NodeSet::Of(self_) : NodeSet();
+  for (const auto& [node, key] : short_disks_) {
+    if (quorum_->Counts(node, key)) nodes.Insert(node);
   }
-  // Unlike memory, one full disk is a fault that the others tolerate.
-  const auto needed =
-      quorum_->size() > 1 ? quorum_->size() : std::ssize(reports_) / 2 + 1;
-  return count >= needed ? peer : std::nullopt;
+  return disk_.holds_values || disk_.is_short ? nodes & voters_ : NodeSet();
+}
+
+bool MemoryGate::IsClusterShortOfDisk() const {
+  const int tolerated =
+      quorum_->size() > 1 ? quorum_->size() - 1 : (voters_.size() - 1) / 2;
+  return VotersShortOfDisk().size() > tolerated;
+}
+
+std::optional<NodeId> MemoryGate::ShortOfDisk() const {
+  if (disk_.is_short) return self_;
+  const auto is_heard = [this](NodeId node) {
+    return node == self_ || reports_.contains(node);
+  };
+  const NodeSet peers = VotersShortOfDisk().Where(is_heard);
+  if (peers.empty()) return std::nullopt;
+  // If those disks filled up, not even a delete could commit. But a Byzantine voter's word alone
+  // refuses nothing.
+  const bool are_needed =
+      quorum_->size() == 1 &&
+      voters_.Where(is_heard).size() - peers.size() <= voters_.size() / 2;
+  if (!are_needed && !IsClusterShortOfDisk()) return std::nullopt;
+  return *peers.begin();
 }
 
 std::optional<NodeId> MemoryGate::Alarm(uint64_t used) const {
-  if (const std::optional<NodeId> node = ShortOfDisk()) return node;
+  const std::optional<NodeId> node = ShortOfDisk();
+  return node.has_value() ? node : ShortOfMemory(used);
+}
+
+std::optional<NodeId> MemoryGate::ShortOfMemory(uint64_t used) const {
   const MemoryOf tightest = Tightest(used);
   // Buffers come and go, so the room that the refused write saw is not exact.
   const bool refuses =
@@ -136,7 +158,7 @@ std::optional<uint64_t> MemoryGate::ReliefPercent(size_t added_memory,
   const KeyHistory& history = *store_->history();
   const size_t in_memory = history.HeapBytes() + added_memory;
   if (in_memory <= max / 32 &&
-      (history.bytes() <= kWorthDiskBytes || !ShortOfDisk().has_value()))
+      (history.bytes() <= kWorthDiskBytes || !IsClusterShortOfDisk()))
     return std::nullopt;
   const bool is_large =
       history.retention().follows_memory && in_memory > max / 2;
@@ -159,9 +181,16 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used,
   const MemoryOf tightest = Tightest(used);
   const std::optional<uint64_t> percent =
       ReliefPercent(/*added_memory=*/0, tightest.max);
-  if (!percent.has_value() ||
-      (tightest.percent() < *percent && !Alarm(used).has_value()))
-    return std::nullopt;
+  const bool is_needed =
+      percent.has_value() &&
+      (tightest.percent() >= *percent || IsClusterShortOfDisk() ||
+       ShortOfMemory(used).has_value());
+  // A client has compacted all that it can. It would need a write to free the last revision.
+  constexpr size_t kLargeRevisionBytes = 64 << 10;
+  const bool completes = ShortOfDisk().has_value() &&
+                         history->compacted() == history->now() &&
+                         history->bytes() > kLargeRevisionBytes;
+  if (!is_needed && !completes) return std::nullopt;
   // The newer half stays, for watches that lag.
   const Revision first = history->FirstWithin(history->bytes() / 2);
   const bool skips = first >= history->now();
@@ -186,7 +215,8 @@ std::optional<etcd::Request> MemoryGate::DefaultRetention(
       LeastBelieved([](const MemoryOf& peer) { return peer.max; });
   const uint64_t least = smallest ? std::min(max_, smallest->max) : max_;
   // Rounded, since the free space varies.
-  const uint64_t on_disk = holds_values_ ? std::bit_floor(disk_bytes / 4) : 0;
+  const uint64_t on_disk =
+      disk_.holds_values ? std::bit_floor(disk_bytes / 4) : 0;
   const uint64_t wanted = std::min(std::max(least, on_disk), ceiling);
   if (wanted <= limit) return std::nullopt;
   return etcd::Retain{.bytes = wanted, .is_default = true};
@@ -202,6 +232,7 @@ std::optional<MemoryOf> MemoryGate::LeastBelieved(
   std::vector<MemoryOf> peers;
   peers.reserve(reports_.size());
   for (const auto& [node, report] : reports_) {
+    if (report.memory.is_stalled) continue;
     if (quorum_->Counts(node, report.key)) peers.push_back(report.memory);
   }
   if (std::ssize(peers) < quorum_->size()) return std::nullopt;

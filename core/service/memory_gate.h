@@ -16,7 +16,8 @@
 // timed out. So do the values that an MVCC history duplicates (pending_copies.h).
 //
 // Where values stay in the write-ahead log, a nearly full disk is a shortage too. Deletes and
-// compactions still fit, and free it.
+// compactions still fit, and free it. But one such disk is a fault that the others tolerate: it
+// refuses writes at its own node only, and compacts nobody's history.
 //
 // What all nodes accept until they hear of each other goes beyond the limit, and so
 // do deletes, snapshots and the like: memory_limit.h says what is left for them.
@@ -35,6 +36,7 @@
 #include "core/command.h"
 #include "core/etcd/request.h"
 #include "core/membership/weak_quorum.h"
+#include "core/node_set.h"
 #include "core/service/pending_copies.h"
 #include "core/store/store.h"
 #include "core/types.h"
@@ -46,7 +48,8 @@ struct MemoryOf {
   NodeId node;
   uint64_t used = 0;
   uint64_t max = 0;
-  bool is_disk_nearly_full = false;
+  // Its disk takes no writes, so its memory holds entries that wait, and says nothing of the data.
+  bool is_stalled = false;
 
   uint64_t room() const { return max - (used < max ? used : max); }
   uint64_t percent() const { return max == 0 ? 100 : 100 * used / max; }
@@ -79,14 +82,24 @@ class MemoryGate {
 
   // `key` is the one that the link to that peer has proven.
   void Hear(const MemoryOf& peer, std::string key);
-  void Forget(NodeId peer) { reports_.erase(peer); }
+  // Without Hear, this refuses no write, and counts only for Relief.
+  void HearDisk(NodeId peer, const std::string& key, bool is_nearly_full);
+  void Forget(NodeId peer) {
+    reports_.erase(peer);
+    short_disks_.erase(peer);
+  }
 
   // The member with the least room of those that count. `used`: by this node.
   MemoryOf Tightest(uint64_t used) const;
 
-  void NoteDisk(bool holds_values, bool is_nearly_full) {
-    holds_values_ = holds_values;
-    is_disk_nearly_full_ = is_nearly_full;
+  struct Disk {
+    bool holds_values = false;
+    // It has no room for more data, but still for deletes.
+    bool is_short = false;
+  };
+  void NoteDisk(Disk own, NodeSet voters) {
+    disk_ = own;
+    voters_ = voters;
   }
   // A member whose disk has no room for more data.
   std::optional<NodeId> ShortOfDisk() const;
@@ -133,6 +146,10 @@ class MemoryGate {
     std::string key;
   };
 
+  NodeSet VotersShortOfDisk() const;
+  // Whether those are more than the cluster tolerates.
+  bool IsClusterShortOfDisk() const;
+  std::optional<NodeId> ShortOfMemory(uint64_t used) const;
   // From how much memory in use the history is compacted, if at all, once it has grown so much.
   std::optional<uint64_t> ReliefPercent(size_t added_memory,
                                         uint64_t max) const;
@@ -144,8 +161,9 @@ class MemoryGate {
   uint64_t max_;
   const membership::WeakQuorum* quorum_;
   const Store* store_;
-  bool holds_values_ = false;
-  bool is_disk_nearly_full_ = false;
+  Disk disk_;
+  NodeSet voters_;
+  membership::KeysByNode short_disks_;  // Of peers.
   size_t refused_bytes_ = 0;
   PendingCopies copies_;
   std::map<NodeId, Report> reports_;

@@ -201,7 +201,7 @@ TEST_F(FullStoreTest, HistoryGivesWayOnAFullDiskHoweverLargeMemoryIs) {
     Apply(etcd::Put{std::to_string(key), std::string(1 << 20, 'x')});
   Apply(etcd::DeleteRange{{"0", "a"}});
   EXPECT_FALSE(gate.Relief(0).has_value());
-  gate.NoteDisk(/*holds_values=*/true, /*is_nearly_full=*/true);
+  gate.NoteDisk({.holds_values = true, .is_short = true}, NodeSet::Of(kSelf));
   Apply(gate.Relief(0).value());
   EXPECT_EQ(store_.history()->bytes(), 0u);
 }
@@ -315,6 +315,45 @@ TEST(MemoryGateTest, AMalformedRequestAddsNothing) {
   Operation put = etcd::AsOperation(etcd::Put{"k", "v"});
   put.value += "?";
   EXPECT_EQ(BytesAdded(Do(put)), 0u);
+}
+
+TEST_F(FullStoreTest, OneShortDiskCompactsNothingAndRefusesOnlyItsOwnWrites) {
+  for (int key = 0; key < 20; ++key)
+    Apply(etcd::Put{"k", std::string(1 << 20, 'x')});
+  for (const membership::WeakQuorum* quorum : {&kAnyPeer, &kTwoVoters}) {
+    for (const bool is_own : {true, false}) {
+      constexpr uint64_t kMemory = 256 << 20;
+      MemoryGate gate(kSelf, kMemory, quorum, &store_);
+      gate.NoteDisk({.holds_values = true, .is_short = is_own},
+                    NodeSet::FirstN(4));
+      for (const int peer : {1, 2, 3, 4})
+        gate.Hear({NodeId(peer), 0, kMemory}, "key");
+      gate.HearDisk(NodeId(1), "key", !is_own);
+      gate.HearDisk(NodeId(4), "key", true);  // It does not vote.
+      EXPECT_EQ(gate.Admits(Put(1), 0), !is_own);
+      EXPECT_FALSE(gate.Relief(0).has_value());
+      gate.HearDisk(NodeId(2), "key", true);
+      EXPECT_FALSE(gate.Admits(Put(1), 0));
+      EXPECT_TRUE(gate.Relief(0).has_value());
+    }
+  }
+}
+
+TEST_F(FullStoreTest, OnAShortDiskACompactionNeedsNoWriteToFreeTheLastDelete) {
+  MemoryGate gate(kSelf, uint64_t{1} << 40, &kAnyPeer, &store_);
+  gate.NoteDisk({.holds_values = true, .is_short = true}, NodeSet::FirstN(3));
+  Apply(etcd::Put{"k", std::string(1 << 20, 'x')});
+  Apply(etcd::DeleteRange{{"k"}});
+  EXPECT_FALSE(gate.Relief(0).has_value());
+  Apply(etcd::Compact{static_cast<int64_t>(store_.history()->now())});
+  Apply(gate.Relief(0).value());
+  EXPECT_EQ(store_.history()->bytes(), 0u);
+}
+
+TEST(MemoryGateTest, EntriesThatWaitForAPeersDiskRefuseNoWrite) {
+  MemoryGate gate(kSelf, kLarge, &kAnyPeer);
+  gate.Hear({NodeId(1), kLarge, kLarge, /*is_stalled=*/true}, "key");
+  EXPECT_TRUE(gate.Admits(Put(1), 0));
 }
 
 }  // namespace

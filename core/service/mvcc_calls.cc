@@ -301,8 +301,10 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
   const Store& store = host_.store();
   ValueReader reader;
   size_t budget = scans_.slice_bytes();
-  const std::optional<bool> succeeds =
-      etcd::Comparison(txn.compares, store).Next(store, budget, reader);
+  etcd::Comparison comparison(txn.compares, store);
+  std::optional<bool> succeeds;
+  if (!host_.Prefetch(stream, comparison.NextValues(store, budget)))
+    succeeds = comparison.Next(store, budget, reader);
   if (!reader.ok()) return host_.Fail(stream, reader.status());
   if (!succeeds.has_value())
     return scans_.StartTxn(stream, txn, ResponseBytesMax(store));

@@ -210,7 +210,7 @@ bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
     if (admitted_ == stream) admitted_ = 0;
     return Send(stream, scan, budget);
   } else if (scan.phase == Phase::kComparing) {
-    status = Compare(scan, budget);
+    status = Compare(stream, scan, budget);
   } else if (!MayGoOnSorting(stream, scan)) {
     // Scans that waited with half of their keys could block each other for ever.
     RestartSort(scan);
@@ -232,7 +232,12 @@ bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
   return true;
 }
 
-absl::Status Scans::Compare(Scan& scan, size_t& budget) {
+absl::Status Scans::Compare(StreamId stream, Scan& scan, size_t& budget) {
+  // Each slice is prefetched once, and then read in any case.
+  scan.is_holding = !scan.is_holding && !scan.pace.is_last_chance() &&
+                    host_.Prefetch(stream, scan.comparison->NextValues(
+                                               scan.pace.store(), budget));
+  if (scan.is_holding) return absl::OkStatus();
   ValueReader reader;
   const std::optional<bool> succeeds =
       scan.comparison->Next(scan.pace.store(), budget, reader);

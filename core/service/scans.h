@@ -130,7 +130,7 @@ class Scans {
   void Rescue(StreamId stream, const KeyHistory::Remnant& remnant);
   bool Waits(StreamId stream) const;
   // These take one slice. The last two return whether the scan is complete.
-  absl::Status Compare(Scan& scan, size_t& budget);
+  absl::Status Compare(StreamId stream, Scan& scan, size_t& budget);
   absl::Status Measure(StreamId stream, Scan& scan, size_t& budget);
   absl::Status Sort(StreamId stream, Scan& scan, size_t& budget);
   bool Send(StreamId stream, Scan& scan, size_t& budget);

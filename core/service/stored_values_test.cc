@@ -67,6 +67,9 @@ class ColdValuesTest : public ::testing::Test, public TestNode {
             Read{all},
             Read{{.keys = all.keys, .target = etcd::SortTarget::kMod}},
             Transact{{.success = {{all}, {all}}}},
+            Transact{{.compares = {{.keys = all.keys,
+                                    .target = etcd::Compare::Target::kValue,
+                                    .value = std::string(200, 'v')}}}},
             HashKv{},
             CreateWatch{
                 .keys = all.keys, .start_revision = first_, .prev_kv = true}};

@@ -81,7 +81,10 @@ class SnapshotPace {
     log_bytes_ += before_;
     before_ = 0;
   }
-  void Want() { wanted_ = true; }
+  void Want(bool is_urgent = false) {
+    wanted_ = true;
+    urgent_ |= is_urgent;
+  }
   void End() {
     Complete();
     before_ = 0;

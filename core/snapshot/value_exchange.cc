@@ -38,7 +38,7 @@ bool ValueExchange::HandleMessage(const Receive& receive, Effects& effects) {
         Peers().Contains(from))
       server_.HandleWant(from, message, effects);
   } else if (ReadNumbers<SomeValues>(message.digest).index == 0) {
-    repair_.HandleValues(now_, message);
+    repair_.HandleValues(now_, from, message);
   } else {
     fetcher_->HandleValues(from, message, effects);
   }
@@ -73,7 +73,9 @@ void ValueExchange::Tick(Effects& effects) {
   if (fetcher_ == nullptr) return;
   fetcher_->Tick(store_, effects);
   server_.Tick(now_, effects);
-  repair_.Tick(now_, Peers(), effects);
+  if (now_ < RepairAt()) return;
+  const auto is_up = [this](NodeId peer) { return replicator_.View(peer).up; };
+  repair_.Tick(now_, Peers().Where(is_up), effects);
 }
 
 void ValueExchange::Keep(std::vector<Value> consumed) {

@@ -33,7 +33,7 @@ class ValueExchange {
         replicator_(*replicator),
         fetcher_(replicator->value_fetcher()),
         server_(config, store, replicator),
-        repair_(config) {}
+        repair_(config, store) {}
 
   // Of a start: the values of a transfer that it has interrupted are kept.
   void Recover(absl::Span<const Record> records);

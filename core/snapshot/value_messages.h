@@ -7,8 +7,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -24,7 +26,12 @@ inline constexpr size_t kWantedValuesMax = 4'096;
 inline constexpr size_t kWantedBytesMax = 4 * 1024 * 1024;
 
 // "Send me the values with these digests, which this run of your snapshot at `index` names."
-// With index 0: "which are somewhere in your store."
+// With index 0: "which are somewhere in your store." If `run` is not 0 then, the payload has so
+// many digests, and after them where to look. An incomplete answer ends with an empty SomeValues.
+//
+//   payload = digest{run} (key_size key){run} zero*       a multiple of 32 bytes
+//
+// Earlier releases take all of that for digests, and search their store.
 struct WantValues {
   static constexpr MessageKind kKind = MessageKind::kWant;
   uint64_t index = 0;
@@ -54,8 +61,11 @@ struct SomeValues {
 
 Message WantMessage(const Config& config, const WantValues& want,
                     const std::set<Digest>& digests);
-// These two ignore what is malformed, or beyond kWantedValuesMax.
+using KeyedDigests = std::deque<std::pair<Digest, std::string>>;
+Message WantByKeyMessage(const Config& config, const KeyedDigests& wanted);
+// These ignore what is malformed, or beyond kWantedValuesMax.
 std::set<Digest> ReadWanted(absl::string_view payload);
+KeyedDigests ReadWantedByKey(uint64_t count, absl::string_view payload);
 std::vector<absl::string_view> ReadValues(absl::string_view payload);
 
 }  // namespace distdb

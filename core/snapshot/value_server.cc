@@ -35,15 +35,18 @@ void ValueServer::HandleWant(NodeId from, const Message& message,
   const auto [index, run] = ReadNumbers<WantValues>(message.digest);
   if (const auto old = jobs_.find(from); old != jobs_.end()) {
     // A search of a large store may outlast the peer's patience.
-    if (old->second.is_loading || (old->second.index == 0 && index == 0))
+    if (old->second.is_loading ||
+        (old->second.index == 0 && index == 0 && run == 0))
       return;
     jobs_.erase(old);
   }
   Job job{.index = index, .wanted = ReadWanted(message.payload.bytes())};
   if (index == 0) {
     for (const Value& value : kept_) job.Consider(value);
-    if (!job.wanted.empty()) job.search.emplace();
-    if (job.found.empty() && !job.search.has_value()) return;
+    job.keys = ReadWantedByKey(run, message.payload.bytes());
+    job.unsent = job.keys.size();
+    if (run == 0 && !job.wanted.empty()) job.search.emplace();
+    if (job.found.empty() && !job.IsSearching()) return;
   } else {
     job.run = replicator_.RecordOfRun(from, index, run);
     if (job.run == Token(0)) return Send(from, index, "", effects);
@@ -51,6 +54,32 @@ void ValueServer::HandleWant(NodeId from, const Message& message,
     effects.load.push_back(job.run);
   }
   jobs_.emplace(from, std::move(job));
+}
+
+void ValueServer::Job::LookUpSome(const Store& store) {
+  constexpr size_t kSliceItems = 10'000;
+  const auto consider = [this](const ValueView& value) {
+    if (value.is_stored()) Consider(value.stored());
+  };
+  const KeyHistory* const history = store.history();
+  for (size_t i = 0;
+       i < Lowered(Knob::kWalkedValues, kSliceItems) && !keys.empty(); ++i) {
+    const auto& [digest, key] = keys.front();
+    const uint64_t number = std::exchange(next_change, 0);
+    if (number == 0) {
+      if (const EntryPtr entry = store.Peek(key); entry != nullptr)
+        consider(entry->value);
+      if (history != nullptr) next_change = history->LastOf(key);
+    } else if (history != nullptr && number >= history->first() &&
+               number < history->end()) {
+      const KeyHistory::Change change = history->At(number);
+      if (change.before.has_value()) consider(change.before->value);
+      next_change = change.previous;
+    }
+    if (!wanted.contains(digest) || found_bytes >= kWantedBytesMax)
+      next_change = 0;
+    if (next_change == 0) keys.pop_front();
+  }
 }
 
 void ValueServer::Keep(Value consumed) {
@@ -98,7 +127,7 @@ std::vector<Value> ValueServer::WantedOf(const Record& record) const {
 
 Time ValueServer::DeadlineOf(const Job& job, Time now) const {
   if (!job.found.empty()) return now;
-  return job.search.has_value() ? std::max(now, search_at_) : kNever;
+  return job.IsSearching() ? std::max(now, search_at_) : kNever;
 }
 
 Time ValueServer::NextDeadline(Time now) const {
@@ -118,7 +147,10 @@ void ValueServer::Tick(Time now, Effects& effects) {
   if (next == jobs_.end()) next = std::ranges::find_if(jobs_, is_due);
   auto& [peer, job] = *next;
   last_served_ = peer;
-  if (job.found.empty()) {
+  if (job.found.empty() && !job.keys.empty()) {
+    search_at_ = now + kSearchPause;
+    job.LookUpSome(store_);
+  } else if (job.found.empty()) {
     search_at_ = now + kSearchPause;
     Job& searched = job;
     const bool is_complete = job.search->Next(
@@ -130,7 +162,9 @@ void ValueServer::Tick(Time now, Effects& effects) {
     report_at_ = now + kReportPause;
     replicator_.HandleLoadFailed(job.run, effects);
   }
-  if (job.found.empty() && !job.search.has_value()) jobs_.erase(next);
+  if (!job.found.empty() || job.IsSearching()) return;
+  if (job.unsent > 0) Send(peer, job.index, "", effects);
+  jobs_.erase(next);
 }
 
 bool ValueServer::SendSome(NodeId to, Job& job, Effects& effects) const {
@@ -144,6 +178,7 @@ bool ValueServer::SendSome(NodeId to, Job& job, Effects& effects) const {
     if (count > 0 && values.size() + value.size() > kSentBytesMax) break;
     if (value.Read(bytes)) {
       FieldWriter(&values).PutBytes(bytes);
+      if (job.unsent > 0) --job.unsent;
     } else {
       has_all = false;
     }

@@ -13,6 +13,8 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "core/config.h"
@@ -55,15 +57,22 @@ class ValueServer {
   struct Job {
     uint64_t index = 0;
     std::set<Digest> wanted;
-    Token run;  // 0 in a search.
+    Token run;  // 0 in a repair.
     bool is_loading = false;
+    // Of a request by key: the keys that are left, and the change of the first to look at next.
+    std::deque<std::pair<Digest, std::string>> keys;
+    uint64_t next_change = 0;
+    uint64_t unsent = 0;
     std::optional<ValueWalk> search;
     std::deque<Value> found;
     size_t found_bytes = 0;
 
+    bool IsSearching() const { return search.has_value() || !keys.empty(); }
     void Consider(Value value);
+    void LookUpSome(const Store& store);
     void Fields(auto& archive) {
-      archive(index, wanted, run, is_loading, search, found, found_bytes);
+      archive(index, wanted, run, is_loading, keys, next_change, unsent, search,
+              found, found_bytes);
     }
   };
 

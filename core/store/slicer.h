@@ -29,6 +29,10 @@ class Slicer {
 
   // --- For the owner of the work ---
 
+  Slicer() = default;
+  // See ValueReader::Equals.
+  explicit Slicer(const Digester* digester) : digester_(digester) {}
+
   // Unless it `awaits_repairs`, a damaged value ends the process. A descriptor is always awaited.
   void BeginSlice(bool awaits_repairs) {
     budget_ = SliceBytes();
@@ -85,8 +89,10 @@ class Slicer {
   }
   // For a ValueReader of such values.
   std::vector<Value>& read() { return read_; }
+  const Digester* digester() const { return digester_; }
 
  private:
+  const Digester* digester_ = nullptr;
   size_t budget_ = SliceBytes();
   bool awaits_repairs_ = false;
   bool awaits_descriptors_ = false;

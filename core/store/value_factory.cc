@@ -8,11 +8,6 @@
 
 namespace distdb {
 
-Digest DigestOfValue(const Digester& digester, absl::string_view bytes) {
-  // Nothing else is hashed under this instance.
-  return digester.Compute({Epoch(0), NodeId(1), Seq(0)}, bytes);
-}
-
 Value ValueFactory::MakeIfLong(absl::string_view bytes,
                                const char* origin) const {
   if (bytes.size() < Lowered(Knob::kStoredValueBytes, kStoredBytesMin))

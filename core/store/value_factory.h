@@ -17,10 +17,8 @@
 namespace distdb {
 
 // Part of entry format 4. A shorter value takes less memory than its key does anyway, so storing it
-// is not worth a SHA-256 for each write and two system calls for each read.
+// is not worth a SHA-256 for each write and a system call for each read.
 inline constexpr size_t kStoredBytesMin = 384;
-
-Digest DigestOfValue(const Digester& digester, absl::string_view bytes);
 
 class ValueFactory {
  public:

@@ -18,6 +18,10 @@ class ValueWalk {
  public:
   // Takes one slice. Returns whether the walk is complete.
   bool Next(const Store& store, absl::FunctionRef<void(Value)> visit);
+  // The same with each value's key, and the revision that wrote it.
+  using Visit =
+      absl::FunctionRef<void(absl::string_view key, Revision revision, Value)>;
+  bool NextWithKeys(const Store& store, Visit visit);
 
   void Fields(auto& archive) { archive(next_key_, next_change_); }
 

@@ -161,6 +161,11 @@ class FolderFile : public File {
     return bytes;
   }
 
+  bool ReadIfCached(uint64_t offset, absl::Span<char> to) const override {
+    return Read(offset, to.size()).value_or("").copy(to.data(), to.size()) ==
+           to.size();
+  }
+
   bool IsOnDisk(uint64_t offset, absl::string_view bytes) const override {
     return offset + bytes.size() <= content_->size &&
            Content::Has(content_->disk, offset, bytes);

@@ -138,9 +138,9 @@ class Backend {
   // Lines for people and scripts, each ended by '\n'.
   // DISTDB.NODES: one line per node.
   virtual std::string Nodes() const = 0;
-  // DISTDB.STATUS, and with JSON.
-  virtual std::string Status() const = 0;
-  virtual std::string StatusJson() const = 0;
+  // DISTDB.STATUS, and with JSON. It names keys only if it `shows_keys`.
+  virtual std::string Status(bool shows_keys) const = 0;
+  virtual std::string StatusJson(bool shows_keys) const = 0;
 
   // DISTDB.MEMBERS, with what stands behind the name: who belongs to the cluster, or a
   // change of that.

@@ -117,8 +117,8 @@ class EtcdTestNode : private Backend {
   size_t KeyCount() const override { return 0; }
   std::string Info(const std::string&) const override { return ""; }
   std::string Nodes() const override { return ""; }
-  std::string Status() const override { return ""; }
-  std::string StatusJson() const override { return ""; }
+  std::string Status(bool) const override { return ""; }
+  std::string StatusJson(bool) const override { return ""; }
   absl::StatusOr<std::string> ChangeMembers(
       const std::vector<std::string>&) override {
     return "OK";

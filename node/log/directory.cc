@@ -2,11 +2,8 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statfs.h>
-#include <sys/uio.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -25,6 +22,7 @@
 #include "absl/strings/str_cat.h"
 #include "net/event_loop.h"
 #include "net/unique_fd.h"
+#include "node/log/cached_reader.h"
 
 namespace distdb {
 namespace {
@@ -164,15 +162,8 @@ class PosixFile : public File {
     return bytes;
   }
 
-  bool IsCached(uint64_t offset) const override {
-    char byte = 0;
-    const iovec to{&byte, 1};
-    if (preadv2(fd_.get(), &to, 1, static_cast<off_t>(offset), RWF_NOWAIT) >= 0)
-      return true;
-    // Some file systems cannot tell, such as NFS. Of those, only tmpfs never waits.
-    struct statfs about {};
-    return errno == EOPNOTSUPP && fstatfs(fd_.get(), &about) == 0 &&
-           about.f_type == TMPFS_MAGIC;
+  bool ReadIfCached(uint64_t offset, absl::Span<char> to) const override {
+    return cached_.Read(offset, to);
   }
 
   bool IsOnDisk(uint64_t offset, absl::string_view bytes) const override {
@@ -226,6 +217,7 @@ class PosixFile : public File {
   std::string path_;
   UniqueFd fd_;
   ReadCounts* read_;  // Counts; null: nobody does.
+  mutable CachedReader cached_{fd_.get()};
 };
 
 class PosixDirectory : public Directory {

@@ -50,8 +50,8 @@ class FakeBackend : public Backend {
     return "# Section " + section + "\n";
   }
   std::string Nodes() const override { return "node-1\n"; }
-  std::string Status() const override { return "well\n"; }
-  std::string StatusJson() const override { return "{}\n"; }
+  std::string Status(bool) const override { return "well\n"; }
+  std::string StatusJson(bool) const override { return "{}\n"; }
   absl::StatusOr<BackupPage> Backup(uint64_t session,
                                     BackupDetail /*detail*/) override {
     if (session > 1) return absl::NotFoundError("no such backup");

@@ -209,8 +209,13 @@ bool Session::AwaitsDisk() {
   std::vector<Value> values;
   for (const Pipeline::BackendRequest& each : requests_) {
     values.insert(values.end(), each.prefetched.begin(), each.prefetched.end());
-    if (each.job == nullptr)
+    if (each.job == nullptr) {
       context_.backend->AppendValuesOf(each.command, values);
+      continue;
+    }
+    each.job->VisitKeys([&](absl::string_view key) {
+      context_.backend->AppendValuesOf(Get{.key = std::string(key)}, values);
+    });
   }
   if (values.empty()) return false;
   auto is_fetched = std::make_shared<bool>(false);

@@ -100,11 +100,20 @@ void ClientBackend::Submit(Request asked, flow::Sender sender) {
 void ClientBackend::AppendValuesOf(const Command& command,
                                    std::vector<Value>& values) const {
   if (IsLoading() || !local_.driver().log().has_values()) return;
-  if (const Get* const get = std::get_if<Get>(&command)) {
-    if (!get->ReadsValue()) return;
-    const EntryPtr entry = store()->Peek(get->key);
+  const auto append = [&](absl::string_view key) {
+    const EntryPtr entry = store()->Peek(key);
     if (entry != nullptr && entry->value.is_stored())
       values.push_back(entry->value.stored());
+  };
+  if (const Get* const get = std::get_if<Get>(&command)) {
+    if (get->ReadsValue()) append(get->key);
+  } else if (const auto* const write = std::get_if<Transaction>(&command)) {
+    for (const Operation& each : write->operations) {
+      if (each.returns_old || each.kind == OperationKind::kGet ||
+          each.kind == OperationKind::kAppend ||
+          each.kind == OperationKind::kSetRange)
+        append(each.key);
+    }
   } else if (const List* const list = std::get_if<List>(&command)) {
     if (list->keys_only) return;
     for (Value& value : store()->StoredValues(
@@ -300,12 +309,19 @@ std::string ClientBackend::Info(const std::string& section) const {
 
 std::string ClientBackend::Nodes() const { return NodesText(reporter_.View()); }
 
-std::string ClientBackend::Status() const {
-  return StatusText(reporter_.View());
+NodeView ClientBackend::StatusView(bool shows_keys) const {
+  NodeView view = reporter_.View();
+  if (shows_keys && !IsLoading() && ServesData())
+    view.keys_damaged = local_.damaged_keys().text();
+  return view;
 }
 
-std::string ClientBackend::StatusJson() const {
-  return distdb::StatusJson(reporter_.View());
+std::string ClientBackend::Status(bool shows_keys) const {
+  return StatusText(StatusView(shows_keys));
+}
+
+std::string ClientBackend::StatusJson(bool shows_keys) const {
+  return distdb::StatusJson(StatusView(shows_keys));
 }
 
 }  // namespace distdb

@@ -103,8 +103,8 @@ class ClientBackend final : public Backend {
   size_t KeyCount() const override;
   std::string Info(const std::string& section) const override;
   std::string Nodes() const override;
-  std::string Status() const override;
-  std::string StatusJson() const override;
+  std::string Status(bool shows_keys) const override;
+  std::string StatusJson(bool shows_keys) const override;
   absl::StatusOr<BackupPage> Backup(uint64_t session,
                                     BackupDetail detail) override {
     return backups_.NextPage(session, detail);
@@ -156,6 +156,7 @@ class ClientBackend final : public Backend {
   }
 
  private:
+  NodeView StatusView(bool shows_keys) const;
   bool HasWritesUnderWay() const;
   void AdmitWrites();
   // Whether the read needs the confirmation of other nodes.

@@ -55,11 +55,6 @@ void DiskWatch::Turn() {
   if (now >= look_at_ || has_grown) Look();
 }
 
-bool DiskWatch::holds_values() const {
-  const SegmentedLog& log = driver_.log();
-  return log.values().usage().retired_bytes > 4 * log.segment_bytes();
-}
-
 Time DiskWatch::NextDeadline() const {
   const Time since = AskedSince();
   if (hangs_ || since == kNever) return look_at_;
@@ -112,8 +107,7 @@ void DiskWatch::OnLooked() {
           Megabytes(needed),
           holds_values()
               ? "; writes that add data are refused until you free up space, "
-                "or delete keys and compact. If this node has no room to apply "
-                "that, see node/OPERATIONS.md"
+                "or delete keys and compact"
               : "; free up space, or writes will block"));
 }
 

@@ -49,9 +49,14 @@ class DiskWatch {
   bool is_lost() const {
     return hangs_ && loop_.now() >= late_since_ + 5 * kSecond;
   }
-  bool is_nearly_full() const { return is_nearly_full_; }
-  // Whether the data is limited by this disk, and not by memory alone.
-  bool holds_values() const;
+  bool is_nearly_full() const {
+    return is_nearly_full_ || driver_.log().is_on_reserve();
+  }
+  bool holds_values() const { return driver_.log().HasManyValues(); }
+  // Whether writes that add data must be refused, so that deletes still fit.
+  bool is_short() const {
+    return (is_nearly_full_ && holds_values()) || driver_.log().is_on_reserve();
+  }
   // Not set: not known yet, or the system does not say.
   std::optional<uint64_t> free_bytes() const { return free_bytes_; }
 

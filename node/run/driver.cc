@@ -14,6 +14,7 @@
 #include "core/event.h"
 #include "core/log/segmented_log.h"
 #include "core/message.h"
+#include "core/modes.h"
 #include "core/out_of_memory.h"
 #include "core/record.h"
 #include "core/replica.h"
@@ -67,6 +68,14 @@ void Driver::Mend(uint64_t segment, const std::string& why) {
   Handle(LoadFailed{Token(0), why});
 }
 
+void Driver::RequestSnapshot(bool is_short, const std::string& why) {
+  const bool has_log_order =
+      (RowOf(replica_->config().mode).commands & kMayTransact) != 0;
+  const Token token =
+      is_short ? LoadFailed::kShortOfSpace : LoadFailed::kFreeSpace;
+  Handle(LoadFailed{has_log_order ? token : Token(0), why});
+}
+
 absl::Status Driver::FinishTurn() {
   TellTime();  // What the disk refuses or reads back comes up now, too.
   const Now now = clock_();
@@ -107,8 +116,10 @@ void Driver::AnswerWhoWaits() {
 }
 
 SegmentedLog::Room Driver::RoomForSnapshots() const {
+  // With few values, the first refusal makes the replica write a snapshot if that frees space.
   return {.snapshot_bytes = replica_->SnapshotBytesMax(),
-          .give_up = replica_->IsMakingRoom()};
+          .give_up = replica_->IsMakingRoom(),
+          .may_borrow = log_->HasManyValues() || disk_full_};
 }
 
 void Driver::TellTime() {
@@ -190,7 +201,10 @@ void Driver::NoteSnapshot() {
       snapshot_begin_ = record.token;
       has_end_ = false;
     }
-    if (IsOfSnapshot(record.kind)) snapshot_at_ = turn_began_->monotonic;
+    if (IsOfSnapshot(record.kind)) {
+      snapshot_at_ = turn_began_->monotonic;
+      has_snapshot_pending_ = true;
+    }
     has_end_ |= record.kind == RecordKind::kSnapshotEnd;
   }
   // It is on disk when the replica says what can go.
@@ -238,7 +252,8 @@ void Driver::Persist() {
   if (!IsWriteDue() && clock_().monotonic < patient_until_) return;
   is_urgent_ = false;
   patient_until_ = kNever;
-  if (MayClean()) Clean();
+  // On a full disk, copies may fit where records do not.
+  if (MayClean() && !(disk_full_ && log_->has_pending())) Clean();
   if (!log_->has_pending()) return;
   const Token first = log_->first_pending();
   const Time began = clock_().monotonic;
@@ -251,8 +266,10 @@ void Driver::Persist() {
     disk_status_ = status;
     return;
   }
+  if (std::exchange(has_snapshot_pending_, false))
+    snapshot_position_ = log_->position();
   // While a snapshot makes room, nothing else is taken.
-  if (disk_full_ && !replica_->IsMakingRoom()) {
+  if (disk_full_ && first != Token(0) && !replica_->IsMakingRoom()) {
     host_->OnDisk("");
     disk_full_ = false;
   }
@@ -291,7 +308,7 @@ void Driver::OnSynced(const absl::Status& status) {
   stats_.commit_latency.End(now);
   disk_status_ = log_->EndSync();
   if (!disk_status_.ok()) return;
-  if (sync_token_ == held_.durable()) return;  // It covered no record.
+  if (sync_token_ <= held_.durable()) return;  // It covered no record.
   held_.Persist(sync_token_);
   Release();
   Handle(Persisted{sync_token_});

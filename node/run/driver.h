@@ -126,8 +126,15 @@ class Driver {
   // it is another node that lacks it.
   bool is_mending() const { return mend_after_.has_value(); }
 
-  // When a record of a snapshot was last appended.
+  // Asks for a snapshot that frees space. If the node `is_short` of it, the replica also drops what
+  // it keeps for lagging members.
+  void RequestSnapshot(bool is_short, const std::string& why);
+  // When a record of a snapshot was last appended, and what the log has taken since.
   Time snapshot_at() const { return snapshot_at_; }
+  uint64_t BytesSinceSnapshot() const {
+    return log_->position() - snapshot_position_;
+  }
+  void RefillReserve() { log_->RefillReserve(RoomForSnapshots()); }
 
   // The sync that was begun last has ended.
   void OnSynced(const absl::Status& status);
@@ -179,8 +186,7 @@ class Driver {
   void NoteSnapshot();
   void ServeLoads();
   bool MayClean() const {
-    return !disk_full_ && !replica_->IsMakingRoom() &&
-           cleaned_values_ != Cache::kPrefetching;
+    return !replica_->IsMakingRoom() && cleaned_values_ != Cache::kPrefetching;
   }
   void Clean();
   bool IsWriteDue() const {
@@ -225,6 +231,8 @@ class Driver {
   Token snapshot_begin_;  // Of the last snapshot begun since the start;
   bool has_end_ = false;  // and whether it is written to its end.
   Time snapshot_at_;
+  uint64_t snapshot_position_ = 0;
+  bool has_snapshot_pending_ = false;
   HeldBack<Envelope> held_;
   std::deque<Reply> replies_;
   std::deque<Reply> withheld_;

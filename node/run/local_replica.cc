@@ -92,7 +92,7 @@ absl::Status LocalReplica::Load(const Start& start) {
   opened->log->values().SetExit([exit](const absl::Status& why) {
     exit(absl::Status(why.code(),
                       absl::StrCat(WithRemedy(why).message(),
-                                   ". A lone node needs a backup instead")));
+                                   ". A lone node needs a restore instead")));
   });
   absl::StatusOr<std::unique_ptr<Replica>> replica =
       Replica::Create(core, opened->records);
@@ -130,6 +130,9 @@ absl::Status LocalReplica::Load(const Start& start) {
       std::make_unique<MemoryCare>(config_.memory_max(), start.weak_quorum,
                                    &loop_, driver_.get(), &narrator_);
   disk_ = std::make_unique<DiskWatch>(&loop_, driver_.get(), &narrator_);
+  reclaimer_ =
+      std::make_unique<SpaceReclaimer>(disk_.get(), driver_.get(), &narrator_);
+  damaged_keys_ = std::make_unique<DamagedKeys>(driver_.get(), &narrator_);
   prefetcher_ = std::make_unique<ValuePrefetcher>(&loop_, &driver_->log());
   return absl::OkStatus();
 }
@@ -155,9 +158,11 @@ absl::Status LocalReplica::BeginRecording() {
 
 void LocalReplica::Turn() {
   is_replaying_ = is_replaying_ && replica().IsApplying();
-  log_care().Turn(disk().is_nearly_full());
+  log_care().Turn();
+  reclaimer().Turn(loop_.now());
+  damaged_keys().Turn(loop_.now());
   disk().Turn();
-  memory().NoteDisk(disk().holds_values(), disk().is_nearly_full(),
+  memory().NoteDisk({disk().holds_values(), disk().is_short()},
                     driver().log().bytes() + disk().free_bytes().value_or(0));
   memory().Turn();
   if (loop_.now() >= check_hazards_at_) LogHazards();
@@ -197,7 +202,24 @@ std::optional<Payload> LocalReplica::Read(const Payload& on_disk) {
   return std::nullopt;
 }
 
+void LocalReplica::Hear(NodeId peer, const std::string& key,
+                        const Vitals& vitals) {
+  // Under grants the quotas bound the data, and no peer's word refuses a write.
+  if (replica().grants() == nullptr) {
+    memory().Hear(peer, key, vitals);
+  } else {
+    memory().Forget(peer);
+  }
+  memory().HearDisk(peer, key, vitals);
+  reclaimer().Hear(loop_.now(), peer, vitals);
+}
+
 Vitals LocalReplica::OwnVitals() const {
+  const SegmentedLog& log = driver().log();
+  std::optional<uint64_t> value_bytes;
+  if (replica().EntryFormat() >= kEntryFormat4 && !log.HasDamaged() &&
+      !replica().IsApplying())
+    value_bytes = log.values().usage().live_bytes;
   return {.disk_is_full = driver().disk_is_full(),
           .disk_hangs = disk().hangs(),
           .disk_is_nearly_full = disk().is_nearly_full(),
@@ -206,7 +228,8 @@ Vitals LocalReplica::OwnVitals() const {
           .release = Release(),
           .memory_max = memory().max(),
           .memory_used = memory().used(),
-          .states = replica().Marks()};
+          .states = replica().Marks(),
+          .value_bytes = value_bytes};
 }
 
 }  // namespace distdb

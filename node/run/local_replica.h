@@ -31,12 +31,14 @@
 #include "net/tls/key_signer.h"
 #include "node/config/config.h"
 #include "node/log/sync_thread.h"
+#include "node/run/damaged_keys.h"
 #include "node/run/disk_watch.h"
 #include "node/run/driver.h"
 #include "node/run/file_recorder.h"
 #include "node/run/log_care.h"
 #include "node/run/long_start.h"
 #include "node/run/memory_care.h"
+#include "node/run/space_reclaimer.h"
 #include "node/run/value_prefetcher.h"
 #include "node/tell/narrator.h"
 
@@ -81,6 +83,8 @@ class LocalReplica {
   Driver& driver() const { return Loaded(driver_); }
   LogCare& log_care() const { return Loaded(log_care_); }
   DiskWatch& disk() const { return Loaded(disk_); }
+  SpaceReclaimer& reclaimer() const { return Loaded(reclaimer_); }
+  DamagedKeys& damaged_keys() const { return Loaded(damaged_keys_); }
   MemoryCare& memory() const { return Loaded(memory_); }
   ValuePrefetcher& prefetcher() const { return Loaded(prefetcher_); }
   // It also requires keys.
@@ -88,7 +92,8 @@ class LocalReplica {
 
   Time NextDeadline() const {
     return std::min({driver().NextDeadline(), log_care().NextDeadline(),
-                     disk().NextDeadline()});
+                     disk().NextDeadline(), reclaimer().NextDeadline(),
+                     damaged_keys().NextDeadline()});
   }
   // Once in each iteration, before the driver's FinishTurn.
   void Turn();
@@ -98,6 +103,8 @@ class LocalReplica {
   void StopSyncing() { sync_->Stop(); }
   // Reads a payload that was left in the log. If that fails, the replica is told.
   std::optional<Payload> Read(const Payload& on_disk);
+  // `key` is the one that the link to that peer has proven.
+  void Hear(NodeId peer, const std::string& key, const Vitals& vitals);
   // All but the URL.
   Vitals OwnVitals() const;
 
@@ -127,6 +134,8 @@ class LocalReplica {
   std::unique_ptr<SyncThread> sync_;
   std::unique_ptr<LogCare> log_care_;
   std::unique_ptr<DiskWatch> disk_;
+  std::unique_ptr<SpaceReclaimer> reclaimer_;
+  std::unique_ptr<DamagedKeys> damaged_keys_;
   std::unique_ptr<MemoryCare> memory_;
   std::unique_ptr<ValuePrefetcher> prefetcher_;
   bool has_logged_read_error_ = false;

@@ -7,7 +7,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/log/log_recovery.h"
 #include "core/log/segmented_log.h"
 #include "core/types.h"
 #include "net/event_loop.h"
@@ -22,20 +21,13 @@ LogCare::LogCare(Duration interval, EventLoop* loop, Driver* driver,
       check_(&driver->log(), interval, EventLoop::ReadClock()),
       thread_(loop) {}
 
-void LogCare::Turn(bool is_disk_nearly_full) {
+void LogCare::Turn() {
   Review();
   const Time now = loop_.now();
   while (const auto failure = driver_.log().values().TakeFailure()) {
     if (damaged_.contains(failure->segment)) continue;
-    OnDamaged(
-        {failure->segment,
-         absl::StrCat(driver_.log().path(), "/", SegmentName(failure->segment)),
-         failure->status});
-  }
-  if (now >= clean_at_) {
-    clean_at_ = now + kSecond;
-    if (!driver_.replica().IsApplying()) FreeSegments(is_disk_nearly_full);
-    TellDamagedValues();
+    OnDamaged({failure->segment, driver_.log().PathOf(failure->segment),
+               failure->status});
   }
   if (now < check_.due()) return;
   check_.Begin(now);
@@ -43,53 +35,7 @@ void LogCare::Turn(bool is_disk_nearly_full) {
                 [this](const absl::Status& status) { OnRead(status); });
 }
 
-void LogCare::FreeSegments(bool is_disk_nearly_full) {
-  constexpr Duration kPauseMin = 2 * kSecond;
-  constexpr Duration kPauseMax = 600 * kSecond;
-  SegmentedLog& log = driver_.log();
-  const Store& store = driver_.replica().store();
-  const size_t history_bytes =
-      store.history() == nullptr ? 0 : store.history()->SnapshotBytes();
-  const uint64_t snapshot_bytes = store.snapshot_bytes() + history_bytes;
-  log.Review({snapshot_bytes, is_disk_nearly_full});
-  const auto& [retired, live, freeable] = log.values().usage();
-  // A restart would read all that a state transfer or cleaning has written.
-  const uint64_t usual = driver_.replica().config().snapshot_log_bytes +
-                         snapshot_bytes + log.segment_bytes();
-  // But it must read what an unfinished transfer has fetched, which no local snapshot names.
-  const uint64_t needed = 8 * usual + 2 * driver_.replica().TransferBytes();
-  const bool is_long = live > usual && log.bytes() - retired > needed;
-  const bool wants = is_long || log.values().WantsSnapshot();
-  if (!wants || freeable != freeable_bytes_) snapshot_pause_ = kPauseMin;
-  if (!wants || loop_.now() < std::max(driver_.snapshot_at(), asked_at_) +
-                                  snapshot_pause_)
-    return;
-  asked_at_ = loop_.now();
-  freeable_bytes_ = freeable;
-  snapshot_pause_ = std::clamp(2 * snapshot_pause_, kPauseMin, kPauseMax);
-  driver_.Handle(LoadFailed{Token(0), "a snapshot would free disk space"});
-}
-
-void LogCare::TellDamagedValues() {
-  const size_t damaged = driver_.log().values().damaged();
-  const size_t told = std::exchange(damaged_values_, damaged);
-  if (damaged == 0 && told > 0)
-    narrator_.Info("log_mended", "all values can be read again");
-  if (damaged == 0 || told > 0) return;
-  narrator_.Error(
-      "log_damaged",
-      absl::StrCat(
-          "values that cannot be read: ", damaged,
-          driver_.replica().Members().size() > 1
-              ? "; this node is fetching them from its peers"
-              : "; overwrite or delete their keys, or restore a backup",
-          driver_.replica().AwaitsRepair()
-              ? ", and serves no client until it has one that a write needs"
-              : ""));
-}
-
 void LogCare::OnPeerUp() {
-  snapshot_pause_ = std::min(snapshot_pause_, kSecond);
   for (auto& [segment, damage] : damaged_) damage.passes = damage.left = 1;
 }
 

@@ -10,15 +10,11 @@
 // one pass, two, four and so on, at most kPassesMax; after one when a peer comes
 // up. Snapshots in the normal course let it go, too.
 //
-// It also has the log look for segments that stored values have left, and asks for the snapshot
-// that frees them where writes do not bring one soon.
-//
 // Not thread-safe.
 
 #ifndef DISTDB_NODE_RUN_LOG_CARE_H_
 #define DISTDB_NODE_RUN_LOG_CARE_H_
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -42,8 +38,8 @@ class LogCare {
   LogCare(Duration interval, EventLoop* loop, Driver* driver,
           Narrator* narrator);
 
-  void Turn(bool is_disk_nearly_full = false);
-  Time NextDeadline() const { return std::min(check_.due(), clean_at_); }
+  void Turn();
+  Time NextDeadline() const { return check_.due(); }
   // It may get what it lacks.
   void OnPeerUp();
 
@@ -62,20 +58,11 @@ class LogCare {
   void OnDamaged(const LogCheck::Finding& finding);
   // Drops what is mended, and says what is not yet.
   void Review();
-  void FreeSegments(bool is_disk_nearly_full);
-  void TellDamagedValues();
 
   EventLoop& loop_;
   Driver& driver_;
   Narrator& narrator_;
   std::map<uint64_t, Damage> damaged_;  // By number of the segment.
-  Time clean_at_;
-  // How long no snapshot must have been written before it asks for one. It doubles while these
-  // free nothing, as when a peer still needs an older one.
-  Duration snapshot_pause_ = 0;
-  Time asked_at_;
-  uint64_t freeable_bytes_ = 0;  // At that time.
-  size_t damaged_values_ = 0;    // As it was told.
   LogCheck check_;
   bool is_blind_told_ = false;  // That it may not see the disk itself.
   SyncThread thread_;           // After what it uses.

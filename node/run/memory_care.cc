@@ -9,6 +9,7 @@
 #include "core/config.h"
 #include "core/etcd/apply.h"
 #include "core/event.h"
+#include "core/modes.h"
 #include "core/out_of_memory.h"
 #include "core/types.h"
 #include "node/status/hazards.h"
@@ -33,7 +34,7 @@ MemoryCare::MemoryCare(uint64_t memory_max,
       narrator_(narrator),
       gate_(driver->replica().config().self, memory_max, quorum,
             &driver->replica().store()),
-      settled_at_(EventLoop::ReadClock() + kSettles) {
+      shed_at_(EventLoop::ReadClock() + kSettles) {
   // In the first turn of the loop: a start that fails says only why.
   timer_ = loop_->AddTimer(EventLoop::ReadClock(), [this] {
     Look();
@@ -45,7 +46,12 @@ MemoryCare::MemoryCare(uint64_t memory_max,
 
 absl::Status MemoryCare::Admit(const Command& command, bool restores) {
   if (gate_.Admits(command, used(), restores)) return absl::OkStatus();
-  if (const auto node = gate_.ShortOfDisk()) return OutOfDisk(*node);
+  if (const auto node = gate_.ShortOfDisk()) {
+    if (driver_->log().HasManyValues()) return OutOfDisk(*node);
+    return absl::UnavailableError(
+        "the disk is full: writes resume when space is available, or when keys "
+        "are deleted");
+  }
   gate_.NoteRefused(command);
   const std::string cause =
       HazardsOf(driver_->replica(), Tightest().percent()).tombstones;
@@ -67,9 +73,31 @@ bool MemoryCare::Pin(Revision revision) {
   return true;
 }
 
+bool MemoryCare::ShedRetained() {
+  // Early enough to be done before writes are refused, or the history is compacted.
+  constexpr uint64_t kShedPercent = 60;
+  const Replica& replica = driver_->replica();
+  const bool has_log_order =
+      (RowOf(replica.config().mode).commands & kMayTransact) != 0;
+  const Time now = loop_->now();
+  if (used() <=
+          max() / 100 * (has_log_order ? kShedPercent : kMemoryScarcePercent) ||
+      replica.Memory().retained_payloads <= max() / 4) {
+    sheds_since_ = kNever;
+    return false;
+  }
+  if (now >= shed_at_) {
+    shed_at_ = now + kLookEvery;
+    driver_->RequestSnapshot(/*is_short=*/true, "memory is scarce");
+  }
+  sheds_since_ = std::min(sheds_since_, now);
+  return now < sheds_since_ + 2 * kSettles;
+}
+
 void MemoryCare::Turn() {
   if (loop_->now() < relief_at_ || driver_->replica().IsApplying()) return;
   relief_at_ = loop_->now() + 10 * kMillisecond;
+  const bool sheds = ShedRetained();
   const KeyHistory* const history = driver_->replica().store().history();
   if (history == nullptr) return;
   const bool is_short = !pins_.empty() && IsShort();
@@ -95,7 +123,7 @@ void MemoryCare::Turn() {
   if (!may_compact && replica.EntryFormat() < kEntryFormat4) return;
   std::optional<etcd::Request> request;
   // What the last compaction has left may be enough, once it is freed.
-  if (history->first() == history->FirstOf(history->compacted()))
+  if (history->first() == history->FirstOf(history->compacted()) && !sheds)
     request = gate_.Relief(used(), replica.EntryFormat() < kEntryFormat4);
   if (request.has_value()) {
     narrator_->Info(
@@ -119,13 +147,8 @@ void MemoryCare::Look() {
   const Time now = EventLoop::ReadClock();
   timer_ = loop_->AddTimer(now + kLookEvery, [this] { Look(); });
   heap_.Count();
-  const size_t kept = driver_->replica().Memory().retained_payloads;
   if (!Alarm().has_value()) Disarm();
   const MemoryOf tightest = Tightest();
-  if (used() > max() / 100 * kMemoryScarcePercent && kept > max() / 4 &&
-      now >= settled_at_) {
-    driver_->Handle(LoadFailed{Token(0), "memory is scarce"});
-  }
   const std::string scarce = TellScarceMemory(tightest);
   if (!is_scarce_ && !scarce.empty()) {
     is_scarce_ = true;

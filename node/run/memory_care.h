@@ -46,14 +46,17 @@ class MemoryCare {
 
   void Hear(NodeId peer, const std::string& key, const Vitals& vitals) {
     gate_.Hear({peer, vitals.memory_used, vitals.memory_max,
-                vitals.disk_is_nearly_full},
+                vitals.disk_is_full || vitals.disk_hangs},
                key);
+  }
+  void HearDisk(NodeId peer, const std::string& key, const Vitals& vitals) {
+    gate_.HearDisk(peer, key, vitals.disk_is_nearly_full);
   }
   void Forget(NodeId peer) { gate_.Forget(peer); }
   // `disk_bytes`: of the log and the free space.
-  void NoteDisk(bool holds_values, bool is_nearly_full, uint64_t disk_bytes) {
+  void NoteDisk(MemoryGate::Disk disk, uint64_t disk_bytes) {
     disk_bytes_ = disk_bytes;
-    gate_.NoteDisk(holds_values, is_nearly_full);
+    gate_.NoteDisk(disk, driver_->replica().Voters());
   }
   // OK, or why there is no room for the command.
   absl::Status Admit(const Command& command, bool restores);
@@ -89,6 +92,9 @@ class MemoryCare {
     Time until;
   };
 
+  // Asks for a snapshot if much of a scarce memory holds entries for lagging members. Returns
+  // whether that may soon end the shortage.
+  bool ShedRetained();
   // Every second.
   void Look();
 
@@ -99,7 +105,8 @@ class MemoryCare {
   MemoryGate gate_;
   std::map<Revision, TimedPin> pins_;
   TimerId timer_;
-  const Time settled_at_;
+  Time shed_at_;
+  Time sheds_since_ = kNever;
   Revision forced_ = 0;  // As it was logged.
   Time log_forced_at_;
   uint64_t disk_bytes_ = 0;

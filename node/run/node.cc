@@ -529,6 +529,7 @@ void Node::OnPeerUp(NodeId peer) {
                  {{"peer", NumberOf(peer)}});
   members_.NoteLinkUp(peer);
   local_.log_care().OnPeerUp();
+  local_.reclaimer().OnPeerUp();
   local_.driver().Handle(PeerUp{peer});
 }
 
@@ -567,13 +568,7 @@ void Node::OnTransit(NodeId peer, bool there, bool here) {
 
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   if (members_.tracker().IsReplaced(peer)) return;
-  // Under grants the quotas bound the data, and no peer's word refuses a write.
-  if (local_.replica().grants() == nullptr) {
-    const Machine& machine = members_.tracker().roster().at(peer).machine;
-    local_.memory().Hear(peer, machine.key, vitals);
-  } else {
-    local_.memory().Forget(peer);
-  }
+  local_.Hear(peer, members_.tracker().roster().at(peer).machine.key, vitals);
   if (http_ != nullptr) http_->NotePeerUrl(peer, vitals.http_url);
   const WallTime clock =
       clock_watch_.Hear(peer, vitals.wall_now, EventLoop::ReadClock());

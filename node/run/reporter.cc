@@ -117,6 +117,8 @@ NodeView Reporter::View() const {
   view.log_reserve_bytes = local_.driver().log().reserve_bytes();
   view.log_damaged = std::max<size_t>(local_.log_care().damaged(),
                                       local_.driver().log().HasDamaged());
+  view.values_damaged = local_.driver().log().values().damaged();
+  view.fails_many_reads = local_.damaged_keys().DoManyReadsFail();
   view.log_read_time = local_.progress().reads.time;
   view.disk_free_bytes = local_.disk().free_bytes();
   view.driver = local_.driver().stats();

@@ -8,13 +8,10 @@ namespace distdb {
 
 bool ValuePrefetcher::Prefetch(absl::Span<const Value> values,
                                std::function<void()> done) {
-  const size_t before = next_.ranges.size();
-  for (const Value& value : values) {
-    if (auto cold = log_.values().FindUncached(value))
-      next_.ranges.push_back(
-          {std::move(cold->first), cold->second, value.size()});
-  }
-  if (next_.ranges.size() == before) return false;
+  const std::vector<ValueExtent> cold = log_.values().ReadCached(values);
+  if (cold.empty()) return false;
+  for (const ValueExtent& each : cold)
+    next_.ranges.push_back({log_.PathOf(each.segment), each.offset, each.size});
   next_.waiters.push_back(std::move(done));
   if (running_.waiters.empty()) StartNext();
   return true;

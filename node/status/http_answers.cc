@@ -173,7 +173,7 @@ std::vector<std::pair<absl::string_view, bool>> Checks(const NodeView& view) {
   const MemberView& self = view.Own();
   std::vector<std::pair<absl::string_view, bool>> checks = {
       {kRunningCheck, !view.is_draining && !view.is_leaving},
-      {kDataCheck, !self.is_filling},
+      {kDataCheck, !self.is_filling && !view.fails_many_reads},
       {kDiskCheck, !self.disk_is_full && !self.disk_hangs},
       {kQuorumCheck, HasQuorum(view)}};
   if (view.leadership.has_value()) {
@@ -203,6 +203,8 @@ std::string WhyNot(absl::string_view check, const NodeView& view) {
   if (check == kReadCheck)
     return "linearizable reads at this node do not complete";
   if (check == kDataCheck) {
+    if (view.fails_many_reads)
+      return "many values are damaged on this node's disk";
     if (!view.awaited.empty())
       return DescribeAwaited(view.awaited,
                              view.nodes_needed - HealthOf(view).up.size());

@@ -334,6 +334,15 @@ constexpr StatusField kFields[] = {
     {"log_damaged", "Log files that are corrupted.",
      [](View view) -> StatusValue { return view.log_damaged; },
      InfoSection::kPersistence, Brief::kUnlessZero, "distdb_log_damaged_files"},
+    {"values_damaged", "Stored values that this node cannot read.",
+     [](View view) -> StatusValue { return view.values_damaged; },
+     InfoSection::kNone, Brief::kUnlessZero, "distdb_damaged_values"},
+    {"keys_damaged", "The first of their keys, if you may read all keys.",
+     [](View view) -> StatusValue {
+       if (view.keys_damaged.empty()) return std::optional<std::string>();
+       return view.keys_damaged;
+     },
+     InfoSection::kNone, Brief::kUnlessZero},
     {"disk_free_bytes", "Free space on the log's disk.",
      [](View view) -> StatusValue { return view.disk_free_bytes; },
      InfoSection::kPersistence, Brief::kOmitted, "distdb_disk_free_bytes"},

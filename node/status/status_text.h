@@ -106,7 +106,11 @@ struct NodeView {
   uint64_t log_bytes = 0;
   size_t log_segments = 0;
   uint64_t log_reserve_bytes = 0;
-  size_t log_damaged = 0;      // Files.
+  size_t log_damaged = 0;  // Files.
+  size_t values_damaged = 0;
+  bool fails_many_reads = false;  // Because of those.
+  // Set only for a client that may read all keys.
+  std::string keys_damaged;
   Duration log_read_time = 0;  // Of the event loop, since the start has ended.
   std::optional<uint64_t> disk_free_bytes;  // Unset: not known.
   // What is held in memory beside the keys, and the most that may be; 0: it has

@@ -236,8 +236,11 @@ TaskPtr ParseStatus(CommandArguments& arguments,
   if (as_json && !absl::EqualsIgnoreCase(arguments[1], "json")) {
     return MakeSyntaxError();
   }
-  return MakeLookup([backend = context.backend, as_json](std::string& reply) {
-    AppendBulk(as_json ? backend->StatusJson() : backend->Status(), reply);
+  const bool shows_keys = HasUnrestricted(context.user, kRightToRead);
+  return MakeLookup([=, backend = context.backend](std::string& reply) {
+    AppendBulk(
+        as_json ? backend->StatusJson(shows_keys) : backend->Status(shows_keys),
+        reply);
   });
 }
 

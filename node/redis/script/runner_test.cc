@@ -53,8 +53,8 @@ class OneStore : public Backend {
     return "";
   }
   std::string Nodes() const override { return ""; }
-  std::string Status() const override { return ""; }
-  std::string StatusJson() const override { return ""; }
+  std::string Status(bool) const override { return ""; }
+  std::string StatusJson(bool) const override { return ""; }
   absl::StatusOr<BackupPage> Backup(uint64_t /*session*/,
                                     BackupDetail /*detail*/) override {
     return absl::UnimplementedError("");

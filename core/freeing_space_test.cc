@@ -1,0 +1,96 @@
+// Snapshots that a node asks for because it needs the space, while another member is down.
+
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <string>
+
+#include "core/testing/cluster.h"
+
+namespace distdb {
+namespace {
+
+class FreeingSpaceTest : public ::testing::TestWithParam<Mode> {
+ protected:
+  static constexpr int kDown = 3;
+
+  FreeingSpaceTest() {
+    cluster_.Run(5 * kSecond);
+    cluster_.Crash(kDown);
+    cluster_.Run(5 * kSecond);
+    for (int i = 0; i < 20; ++i) Put(std::string(10'000, 'v'));
+    Put("small");
+  }
+
+  void Put(const std::string& value) {
+    ASSERT_TRUE(cluster_.Call(0, Write{{{MutationKind::kPut, "k", value}}})
+                    .status.ok());
+  }
+  void Ask(int node, Token token) {
+    cluster_.Step(node, LoadFailed{token, "test"});
+    cluster_.Run(kSecond);
+  }
+  size_t DiskBytes(int node) const {
+    size_t bytes = 0;
+    for (const Record& record : cluster_.disk(node))
+      bytes += record.payload.size();
+    return bytes;
+  }
+  uint64_t Snapshots(int node) {
+    return cluster_.replica(node).replicator().SnapshotOf().number.value();
+  }
+
+  testing::Cluster cluster_{4, [](Config& config) {
+                              config.mode = GetParam();
+                              config.entry_format = kEntryFormat4;
+                            }};
+};
+
+TEST_P(FreeingSpaceTest, OneSnapshotFreesTheLogWhileWritesGoOn) {
+  for (int node = 0; node < kDown; ++node) {
+    ASSERT_GT(DiskBytes(node), 200'000u);
+    Ask(node, LoadFailed::kShortOfSpace);
+    EXPECT_LT(DiskBytes(node), 10'000u) << node;
+    Put(std::to_string(node));
+  }
+  for (int node = 0; node <= kDown; ++node) {
+    if (node != kDown) cluster_.Crash(node);
+    cluster_.Restart(node);
+  }
+  cluster_.Run(15 * kSecond);
+  for (int node = 0; node <= kDown; ++node)
+    EXPECT_EQ(cluster_.Get(node, "k"), "2") << node;
+}
+
+TEST_P(FreeingSpaceTest, ANodeThatIsNotShortKeepsTheEntriesOfTheAbsentMember) {
+  Ask(0, LoadFailed::kFreeSpace);
+  EXPECT_EQ(Snapshots(0), 1u);
+  EXPECT_GT(DiskBytes(0), 200'000u);
+}
+
+TEST_P(FreeingSpaceTest, WithAllMembersUpNoOtherNodeWritesASnapshot) {
+  cluster_.Restart(kDown);
+  cluster_.Run(15 * kSecond);
+  Ask(0, LoadFailed::kShortOfSpace);
+  EXPECT_LT(DiskBytes(0), 10'000u);
+  EXPECT_EQ(Snapshots(1), 0u);
+}
+
+TEST_P(FreeingSpaceTest,
+       ANodeMakesOthersWriteAtMostSixteenSnapshotsAndOneAMinute) {
+  const Time began = cluster_.now();
+  for (int start = 0; start < 4; ++start) {
+    for (int i = 0; i < 10; ++i) Ask(0, LoadFailed::kShortOfSpace);
+    cluster_.Crash(0);  // It forgets how often it has asked.
+    cluster_.Restart(0);
+    cluster_.Run(10 * kSecond);
+  }
+  EXPECT_LE(static_cast<int64_t>(Snapshots(1)),
+            16 + (cluster_.now() - began) / (60 * kSecond));
+}
+
+INSTANTIATE_TEST_SUITE_P(Modes, FreeingSpaceTest,
+                         ::testing::Values(Mode::kRaft, Mode::kOrdered));
+
+}  // namespace
+}  // namespace distdb

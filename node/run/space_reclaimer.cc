@@ -1,0 +1,132 @@
+#include "node/run/space_reclaimer.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/log/segmented_log.h"
+#include "core/modes.h"
+#include "core/node_set.h"
+#include "core/replica.h"
+
+namespace distdb {
+namespace {
+
+constexpr Duration kSnapshotPauseMin = 2 * kSecond;
+constexpr Duration kSnapshotPauseMax = 600 * kSecond;
+// Longer than the first pause, so that a snapshot gets its chance.
+constexpr int kStuckSecondsMax = 4;
+constexpr Duration kReportLifetime = 3 * kSecond;
+
+uint64_t AppliedIndexOf(const std::vector<StateMark>& marks) {
+  return marks.empty() ? 0 : marks.front().position;
+}
+
+}  // namespace
+
+void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
+  if (!vitals.value_bytes.has_value() || vitals.disk_is_full ||
+      vitals.disk_hangs) {
+    reports_.erase(peer);
+  } else {
+    reports_[peer] = {now, AppliedIndexOf(vitals.states), *vitals.value_bytes};
+  }
+}
+
+void SpaceReclaimer::Turn(Time now) {
+  if (now < due_at_) return;
+  due_at_ = now + kSecond;
+  if (driver_.replica().IsApplying()) return;
+  SegmentedLog& log = driver_.log();
+  const Store& store = driver_.replica().store();
+  const uint64_t snapshot_bytes =
+      store.snapshot_bytes() +
+      (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
+  log.Review(
+      {.snapshot_bytes = snapshot_bytes,
+       .is_short_of_room = IsShort(),
+       .free_bytes = disk_.free_bytes().value_or(0),
+       .is_between_snapshots = now >= driver_.snapshot_at() + kSecond / 2});
+  driver_.RefillReserve();
+  if (WantsSnapshot(snapshot_bytes)) {
+    RequestSnapshot(now, snapshot_bytes);
+  } else {
+    pause_ = kSnapshotPauseMin;
+  }
+  const bool is_stuck =
+      std::exchange(position_, log.position()) == log.position() &&
+      driver_.disk_is_full();
+  stuck_seconds_ = is_stuck ? stuck_seconds_ + 1 : 0;
+  if (stuck_seconds_ >= kStuckSecondsMax && MayEvict(now)) Evict();
+}
+
+bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
+  const SegmentedLog& log = driver_.log();
+  const Replica& replica = driver_.replica();
+  if (log.values().WantsSnapshot()) return true;
+  const ValueSegments::Usage& usage = log.values().usage();
+  const uint64_t segment = log.segment_bytes();
+  // What a restart reads. No local snapshot frees what an unfinished transfer has fetched.
+  const uint64_t recent = log.bytes() - usage.retired_bytes;
+  const uint64_t needed =
+      snapshot_bytes + segment + 2 * replica.TransferBytes();
+  if (log.is_on_reserve() || (driver_.disk_is_full() && log.has_values())) {
+    return usage.freeable_bytes > 0 || recent > needed + snapshot_bytes / 4 ||
+           driver_.BytesSinceSnapshot() > segment / 2;
+  }
+  if (IsShort() && log.has_values()) return recent > 2 * needed;
+  const uint64_t usual =
+      replica.config().snapshot_log_bytes + snapshot_bytes + segment;
+  return usage.live_bytes > usual && recent > 7 * usual + needed;
+}
+
+void SpaceReclaimer::RequestSnapshot(Time now, uint64_t snapshot_bytes) {
+  const SegmentedLog& log = driver_.log();
+  const uint64_t freeable = log.values().usage().freeable_bytes;
+  if (freeable != freeable_bytes_ || snapshot_bytes < snapshot_bytes_ / 8 * 7 ||
+      (IsShort() && driver_.BytesSinceSnapshot() > log.segment_bytes() / 2))
+    pause_ = kSnapshotPauseMin;
+  if (now < std::max(driver_.snapshot_at(), asked_at_) + pause_) return;
+  asked_at_ = now;
+  freeable_bytes_ = freeable;
+  snapshot_bytes_ = snapshot_bytes;
+  pause_ = std::clamp(2 * pause_, kSnapshotPauseMin, kSnapshotPauseMax);
+  driver_.RequestSnapshot(IsShort(), "a snapshot would free disk space");
+}
+
+bool SpaceReclaimer::MayEvict(Time now) const {
+  const Replica& replica = driver_.replica();
+  const SegmentedLog& log = driver_.log();
+  const uint64_t room = std::min(log.values().usage().live_bytes, log.bytes());
+  const uint64_t fitting =
+      room - std::min(room, std::max(room / 8, log.segment_bytes()));
+  const uint64_t applied = AppliedIndexOf(replica.Marks());
+  const NodeSet voters = replica.Voters();
+  const NodeSet sources = voters.Where([&](NodeId voter) {
+    const auto found = reports_.find(voter);
+    return found != reports_.end() &&
+           now < found->second.at + kReportLifetime &&
+           found->second.applied_index > applied &&
+           found->second.value_bytes < fitting &&
+           replica.replicator().Counts(voter);
+  });
+  return sources.size() >=
+         RowOf(replica.config().mode).nodes_needed(voters.size());
+}
+
+void SpaceReclaimer::Evict() {
+  SegmentedLog& log = driver_.log();
+  stuck_seconds_ = 0;
+  const size_t files = log.Evict(std::max(
+      log.values().usage().retired_bytes / 4, 4 * log.segment_bytes()));
+  if (files == 0) return;
+  narrator_.Info(
+      "disk",
+      absl::StrCat("the other nodes hold less data by now, so this node "
+                   "removes old files of values to catch up: ",
+                   files, ". It will fetch the values that are still in use"));
+}
+
+}  // namespace distdb

@@ -1,0 +1,73 @@
+// SpaceReclaimer: frees the disk space of deleted data, also when few writes arrive or fit.
+//
+// Once a second it has the log look for segments to clean, and asks for the snapshot that frees
+// them. It also asks for one if a short disk holds much log that a snapshot would replace.
+//
+// A node whose disk is full cannot apply the deletes that the others have committed since. If a
+// quorum of other voters is ahead of it, is healthy, and holds clearly less data, it *evicts* old
+// segments of values. It keeps its votes and log entries, and fetches again what is still in use.
+//
+// Not thread-safe.
+
+#ifndef DISTDB_NODE_RUN_SPACE_RECLAIMER_H_
+#define DISTDB_NODE_RUN_SPACE_RECLAIMER_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "core/types.h"
+#include "net/codec/vitals.h"
+#include "node/run/disk_watch.h"
+#include "node/run/driver.h"
+#include "node/tell/narrator.h"
+
+namespace distdb {
+
+class SpaceReclaimer {
+ public:
+  // All of them outlive it.
+  SpaceReclaimer(const DiskWatch* disk, Driver* driver, Narrator* narrator)
+      : disk_(*disk), driver_(*driver), narrator_(*narrator) {}
+
+  // Once in each iteration, before the driver's FinishTurn.
+  void Turn(Time now);
+  Time NextDeadline() const { return due_at_; }
+  // The peer may no longer need an older snapshot.
+  void OnPeerUp() { pause_ = std::min(pause_, kSecond); }
+  void Hear(Time now, NodeId peer, const Vitals& vitals);
+
+ private:
+  // Of a peer whose disk takes writes, and has no damaged value.
+  struct Report {
+    Time at;
+    uint64_t applied_index = 0;
+    uint64_t value_bytes = 0;
+  };
+
+  bool IsShort() const {
+    return disk_.is_nearly_full() || driver_.disk_is_full();
+  }
+  bool WantsSnapshot(uint64_t snapshot_bytes) const;
+  void RequestSnapshot(Time now, uint64_t snapshot_bytes);
+  bool MayEvict(Time now) const;
+  void Evict();
+
+  const DiskWatch& disk_;
+  Driver& driver_;
+  Narrator& narrator_;
+  Time due_at_;
+  // How long no snapshot must have been written before it asks for one. It doubles while these
+  // free nothing, as when a peer still needs an older one.
+  Duration pause_ = 0;
+  Time asked_at_;
+  uint64_t freeable_bytes_ = 0;  // At that time,
+  uint64_t snapshot_bytes_ = 0;  // as is this.
+  std::map<NodeId, Report> reports_;
+  uint64_t position_ = 0;  // Of the log, a second ago.
+  int stuck_seconds_ = 0;
+};
+
+}  // namespace distdb
+
+#endif  // DISTDB_NODE_RUN_SPACE_RECLAIMER_H_
