@@ -14,8 +14,8 @@ OUTSIDE = re.compile(
     r'|timer_\w+|getrandom|getentropy|arc4random\w*|mko?stemps?'
     r'|pthread_(create|join|detach|once|cond_(signal|broadcast|\w*wait))|sem_\w+'
     r'|v?fork|exec\w+|posix_spawnp?|system|kill|getpid|[gs]etrlimit|waitpid|_Exit|abort'
-    r'|pwrite|f(data)?sync|syncfs|sync_file_range|(posix_)?fallocate|ftruncate|flock|statv?fs'
-    r'|mkdir(at)?|(un)?link(at)?|remove|rename(at2?)?'
+    r'|pwrite|f(data)?sync|syncfs|sync_file_range|(posix_)?fallocate|ftruncate|flock|f?statv?fs'
+    r'|mincore|truncate|open(at)?|creat|rmdir|mkdir(at)?|(un)?link(at)?|remove|rename(at2?)?'
     r')(64)?')
 UNREACHED = {'fork', 'waitpid'}  # Only `demo` starts processes.
 

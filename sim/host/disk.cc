@@ -5,15 +5,17 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <filesystem>
 #include <string>
 #include <utility>
 
 #include "core/check.h"
 
-// This file makes its system calls directly, since those of libc lead back here.
-
 namespace distdb::host {
 namespace {
+
+constexpr uint64_t kAmpleBytes = uint64_t{32} << 30;
 
 struct stat StatOf(int fd) {
   struct stat found = {};
@@ -21,75 +23,135 @@ struct stat StatOf(int fd) {
   return found;
 }
 
-uint64_t SizeOf(int fd) { return static_cast<uint64_t>(StatOf(fd).st_size); }
-
-// What the file has from before, without the zeros at its end.
-std::string ReadUpToZeros(int fd) {
-  std::string bytes(SizeOf(fd), '\0');
-  syscall(SYS_pread64, fd, bytes.data(), bytes.size(), 0);
-  const std::string zeros(4096, '\0');
-  while (bytes.ends_with(zeros)) bytes.resize(bytes.size() - zeros.size());
-  bytes.resize(bytes.find_last_not_of('\0') + 1);
-  return bytes;
+uint64_t InWholeBlocks(uint64_t bytes) {
+  return (bytes + Disk::kBlockBytes - 1) / Disk::kBlockBytes *
+         Disk::kBlockBytes;
 }
 
 }  // namespace
 
-bool Disk::HasRoom(int fd, uint64_t size) const {
-  return faults_.fills == 0 || size <= SizeOf(fd);
+uint64_t Disk::UsedBytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [number, tracked] : inodes_) {
+    const struct stat found = tracked.inode->Stat();
+    if (S_ISREG(found.st_mode) && found.st_nlink > 0)
+      bytes += InWholeBlocks(static_cast<uint64_t>(found.st_size));
+  }
+  return bytes;
 }
 
-Disk::File* Disk::Find(int fd) {
-  const struct stat found = StatOf(fd);
-  const auto file = std::ranges::find(files_, found.st_ino, &File::inode);
-  if (file == files_.end()) return nullptr;
-  if (const auto size = static_cast<uint64_t>(found.st_size);
-      size != file->content.size)
-    file->content.SetSize(size);
-  return &*file;
+uint64_t Disk::FreeBytes() const {
+  if (faults_.fills > 0) return 0;
+  if (!faults_.capacity.has_value()) return kAmpleBytes;
+  const uint64_t capacity = *faults_.capacity / kBlockBytes * kBlockBytes;
+  return capacity - std::min(capacity, UsedBytes());
+}
+
+uint64_t Disk::SizeMax(uint64_t size) const {
+  return faults_.fills > 0 ? size : InWholeBlocks(size) + FreeBytes();
+}
+
+Disk::Tracked* Disk::Track(Path path, int flags) {
+  if (path.name == nullptr) return nullptr;
+  // libc's openat leads back here.
+  const auto fd = static_cast<int>(
+      syscall(SYS_openat, path.directory, path.name, O_PATH | flags));
+  DISTDB_CHECK(fd >= 0 || errno != EMFILE,
+               "Host::kFirstFd and `ulimit -Hn` allow for all files");
+  if (fd < 0) return nullptr;
+  auto inode = std::make_shared<Inode>(fd);
+  const struct stat found = inode->Stat();
+  if (!S_ISREG(found.st_mode) && !S_ISDIR(found.st_mode)) return nullptr;
+  if (inodes_.size() >= forget_at_size_) ForgetRemoved();
+  return &inodes_.try_emplace(found.st_ino, Tracked{std::move(inode)})
+              .first->second;
+}
+
+std::shared_ptr<Inode> Disk::InodeAt(Path path) {
+  const Tracked* const tracked = Track(path, O_NOFOLLOW);
+  return tracked == nullptr ? nullptr : tracked->inode;
+}
+
+NameJournal::Entry Disk::EntryAt(Path path) {
+  if (path.name == nullptr) return {};
+  std::filesystem::path whole = path.name;
+  if (!whole.has_filename()) whole = whole.parent_path();
+  return {InodeAt({path.directory, (whole.parent_path() / ".").c_str()}),
+          whole.filename()};
 }
 
 void Disk::ForgetRemoved() {
-  std::erase_if(files_, [](const File& file) {
-    return StatOf(file.fd).st_nlink == 0 && syscall(SYS_close, file.fd) == 0;
+  // The journal shares those whose removal is not durable.
+  std::erase_if(inodes_, [](const auto& each) {
+    const std::shared_ptr<Inode>& inode = each.second.inode;
+    return inode.use_count() == 1 && inode->Stat().st_nlink == 0;
   });
+  forget_at_size_ = inodes_.size() + inodes_.size() / 8 + 2;
 }
 
 void Disk::NoteWrite(int fd, uint64_t offset, absl::string_view bytes) {
-  if (Find(fd) == nullptr) {
-    ForgetRemoved();
-    files_.push_back({.fd = static_cast<int>(syscall(SYS_dup, fd)),
-                      .inode = StatOf(fd).st_ino});
-    DISTDB_CHECK(files_.back().fd >= 0,
-                 "Host::kFirstFd and `ulimit -Hn` allow for all log segments");
-    Content& content = files_.back().content;
-    content.memory = content.disk = ReadUpToZeros(fd);
-  }
-  Find(fd)->content.Write(offset, bytes, round_);
+  const auto known = inodes_.find(StatOf(fd).st_ino);
+  Tracked* const file = known != inodes_.end()
+                            ? &known->second
+                            : Track({.name = PathOfDescriptor(fd).c_str()});
+  if (file == nullptr) return;
+  file->last_change = ++changes_;
+  file->inode->NoteWrite(offset, bytes, round_);
+}
+
+void Disk::NoteSize(Path path, uint64_t size) {
+  Tracked* const file = Track(path);
+  if (file == nullptr || !S_ISREG(file->inode->Stat().st_mode)) return;
+  file->last_change = ++changes_;
+  file->inode->NoteSize(size);
+}
+
+int Disk::ChangeName(Path from, Path to, absl::FunctionRef<int()> change) {
+  NameJournal::Change made{.from = EntryAt(from),
+                           .to = EntryAt(to),
+                           .file = InodeAt(from),
+                           .replaced = InodeAt(to),
+                           .round = round_};
+  const int result = change();
+  if (result < 0) return result;
+  if (from.name == nullptr) made.file = InodeAt(to);
+  if (made.file != nullptr && made.file != made.replaced)
+    names_.Add(std::move(made));
+  return result;
 }
 
 bool Disk::EndSync(int fd, uint64_t round) {
-  File* const file = Find(fd);
-  if (file == nullptr) return true;
+  const struct stat found = StatOf(fd);
+  const auto known = inodes_.find(found.st_ino);
+  if (known == inodes_.end()) return true;
+  Inode& inode = *known->second.inode;
+  if (S_ISDIR(found.st_mode)) {
+    names_.Sync(inode, round);
+    return true;
+  }
   const bool works = !std::exchange(faults_.fails_next_sync, false);
   faults_.failed_syncs += works ? 0 : 1;
-  file->content.Sync(round, works);
+  inode.Sync(round, works);
   return works;
 }
 
-void Disk::CutPower(Dice& dice) {
+void Disk::SyncAll() {
+  const uint64_t round = BeginSync();
+  for (const auto& [number, tracked] : inodes_)
+    tracked.inode->Sync(round, /*works=*/true);
+  names_.SyncAll();
+}
+
+void Disk::CutPower(const Dice& dice) {
   ForgetRemoved();
-  for (File& file : files_) {
-    Content& content = Find(file.fd)->content;
-    content.CutPower(/*tears=*/true,
-                     [&](uint64_t bound) { return dice.Below(bound); });
-    const std::string& left = content.memory;
-    DISTDB_CHECK(syscall(SYS_ftruncate, file.fd, 0) == 0 &&
-                     syscall(SYS_pwrite64, file.fd, left.data(), left.size(),
-                             0) == std::ssize(left) &&
-                     syscall(SYS_ftruncate, file.fd, content.size) == 0,
-                 "the temporary directory has room");
+  for (const auto& [number, tracked] : inodes_) {
+    Dice own = dice.For("content", tracked.last_change);
+    tracked.inode->CutPower(own);
   }
+  names_.CutPower(dice);
+  // A file whose removal was undone has a new inode number.
+  for (const auto& [number, tracked] : std::exchange(inodes_, {}))
+    inodes_.emplace(tracked.inode->Stat().st_ino, tracked);
 }
 
 }  // namespace distdb::host

@@ -85,8 +85,8 @@ void Host::CutPower(Machine& machine) {
   for (Process& process : processes_) {
     if (&process.machine == &machine) Kill(process);
   }
-  Dice dice = dice_.For(machine.name, ++starts_[machine.name + " power"]);
-  machine.disk.CutPower(dice);
+  machine.disk.CutPower(
+      dice_.For(machine.name, ++starts_[machine.name + " power"]));
 }
 
 Process& Host::Spawn(Machine& machine, const std::string& name,
@@ -97,7 +97,8 @@ Process& Host::Spawn(Machine& machine, const std::string& name,
               .name = name,
               .machine = machine,
               .entropy = own.For("entropy"),
-              .noise = own.For("noise")});
+              .noise = own.For("noise"),
+              .disk_noise = own.For("disk")});
   scheduler_.Start(&process, [this, &process, main = std::move(main)] {
     End(process, main());
   });

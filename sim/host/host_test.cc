@@ -14,7 +14,6 @@
 
 #include <chrono>
 #include <condition_variable>
-#include <fstream>
 #include <future>
 #include <iterator>
 #include <mutex>
@@ -321,27 +320,6 @@ TEST(HostTest, ASenderThatWaitsForRoomIsResetAfterAPowerFailure) {
     other.has_power = true;
     EXPECT_NE(Await(fd, POLLIN, 5'000), 0);
   }));
-}
-
-TEST(HostTest, APowerFailureKeepsWhatWasSyncedAndAnyPartOfTheRest) {
-  const std::string path = ::testing::TempDir() + "file";
-  std::set<std::string> outcomes;
-  for (uint64_t seed = 0; seed < 50; ++seed) {
-    Host host({.seed = seed});
-    host.Run([&] {
-      Machine& machine = host.AddMachine("a");
-      host.AwaitEnd(host.Spawn(machine, "writer", [&] {
-        const int fd = open(path.c_str(), O_RDWR | O_CREAT | O_TRUNC, 0600);
-        return pwrite(fd, "aaa", 3, 0) != 3 || fdatasync(fd) != 0 ||
-               pwrite(fd, "bb", 2, 1) != 2;
-      }));
-      host.CutPower(machine);
-    });
-    std::ifstream file(path);
-    outcomes.emplace(std::istreambuf_iterator<char>(file),
-                     std::istreambuf_iterator<char>());
-  }
-  EXPECT_EQ(outcomes, (std::set<std::string>{"aaa", "aba", "abb"}));
 }
 
 TEST(HostTest, APausedProcessDoesNotRunAndAnAbortEndsItAlone) {

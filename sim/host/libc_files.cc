@@ -1,38 +1,26 @@
-// libc's files, for the processes of a Host. They are real, but go through the machine's Disk.
+// libc's reads, writes and syncs of files, for the processes of a Host. The files are real, but
+// the calls go through the machine's Disk.
 
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdarg>
-#include <cstdio>
-#include <cstdlib>
-#include <cstring>
 #include <filesystem>
+#include <span>
+#include <string>
 
 #include "absl/strings/match.h"
 #include "sim/host/interpose.h"
 
 namespace distdb::host {
 namespace {
-
-// These describe the real machine.
-bool IsOfRealMachine(const char* path) {
-  return (absl::StartsWith(path, "/proc/") &&
-          !absl::StartsWith(path, "/proc/self/fd/")) ||
-         absl::StartsWith(path, "/sys/") || absl::StartsWith(path, "/dev/tty");
-}
-
-// 0 if the file may reach up to `end`, and else a negative errno.
-int CheckRoom(Host& host, int fd, off_t end) {
-  const auto bytes = static_cast<uint64_t>(end);
-  if (bytes > host.self().file_bytes_max) return -EFBIG;
-  return host.self().machine.disk.HasRoom(fd, bytes) ? 0 : -ENOSPC;
-}
 
 off_t SizeOfFile(int fd) {
   struct stat found = {};
@@ -53,13 +41,6 @@ bool IsAboveWorkingDirectory(int fd) {
   return false;
 }
 
-void DrawName(Host& host, char* pattern) {
-  char* const end = pattern + std::strlen(pattern);
-  std::generate(end - std::strlen("XXXXXX"), end, [&] {
-    return static_cast<char>('a' + host.self().entropy.Below(26));
-  });
-}
-
 bool IsZeros(absl::string_view data) {
   return data.empty() ||
          (data[0] == '\0' && absl::StartsWith(data, data.substr(1)));
@@ -70,100 +51,53 @@ void Hang(Host& host, const Time& until) {
     host.Sleep(std::min(until - host.now(), 100 * kMillisecond));
 }
 
-void CountCall() {
-  if (Host::Current() != nullptr) Host::Current()->CountCall();
+// How many bytes the disk takes of a write, or a negative errno. The caller must write that many.
+ssize_t AdmitWrite(Host& host, int fd, off_t offset, absl::string_view bytes) {
+  if (bytes.empty()) return 0;
+  Process& process = host.self();
+  Disk& disk = process.machine.disk;
+  const auto begin = static_cast<uint64_t>(offset);
+  const auto size = static_cast<uint64_t>(SizeOfFile(fd));
+  uint64_t end = begin + bytes.size();
+  if (end > process.file_bytes_max) return -EFBIG;
+  if (end > size) end = std::min(end, disk.SizeMax(size));
+  if (end <= begin) return -ENOSPC;
+  const uint64_t one_in = disk.faults().short_write_one_in;
+  if (one_in > 0 && process.disk_noise.OneIn(one_in))
+    end -= process.disk_noise.Below(end - begin);
+  disk.NoteWrite(fd, begin, bytes.substr(0, end - begin));
+  return static_cast<ssize_t>(end - begin);
+}
+
+// How many of these bytes precede the first page that is not cached. One lookup in four finds
+// such a page, and nothing is cached while reads hang or fail.
+size_t CachedBytes(Host& host, uint64_t offset, size_t size) {
+  const Disk::Faults& faults = host.self().machine.disk.faults();
+  if (size == 0 || faults.fails_reads || host.now() < faults.reads_hang_until)
+    return 0;
+  Dice& dice = host.self().disk_noise;
+  if (!dice.OneIn(4)) return size;
+  const uint64_t cold = offset + dice.Below(size);
+  return std::max(offset, cold - cold % Disk::kBlockBytes) - offset;
 }
 
 }  // namespace
 
 ssize_t WriteToFile(Host& host, int fd, const void* bytes, size_t size) {
   host.CountCall();
-  const off_t offset = lseek(fd, 0, SEEK_CUR);  // It fails for a pipe.
-  const off_t end = offset + static_cast<off_t>(size);
-  if (const int error = offset < 0 ? 0 : CheckRoom(host, fd, end))
-    return Result(error);
-  return DISTDB_REAL(write)(fd, bytes, size);
+  struct stat found = {};
+  if (fd <= STDERR_FILENO || fstat(fd, &found) != 0 || !S_ISREG(found.st_mode))
+    return DISTDB_REAL(write)(fd, bytes, size);
+  const off_t offset = (fcntl(fd, F_GETFL) & O_APPEND) != 0
+                           ? found.st_size
+                           : lseek(fd, 0, SEEK_CUR);
+  const ssize_t taken =
+      AdmitWrite(host, fd, offset, {static_cast<const char*>(bytes), size});
+  if (taken < 0) return Result(taken);
+  return DISTDB_REAL(write)(fd, bytes, static_cast<size_t>(taken));
 }
 
 extern "C" {
-
-int open(const char* path, int flags, ...) {
-  va_list rest;
-  va_start(rest, flags);
-  const mode_t mode = va_arg(rest, mode_t);
-  va_end(rest);
-  DISTDB_SIMULATED(open, path, flags, mode);
-  if (IsOfRealMachine(path)) return Result(-ENOENT);
-  // It would read the page cache, and take that for the disk.
-  if ((flags & O_DIRECT) != 0) return Result(-EINVAL);
-  return DISTDB_REAL(open)(path, flags, mode);
-}
-int __open_2(const char* path, int flags) { return open(path, flags, 0); }
-
-FILE* fopen64(const char* path, const char* mode) {
-  DISTDB_SIMULATED(fopen64, path, mode);
-  if (!IsOfRealMachine(path)) return DISTDB_REAL(fopen64)(path, mode);
-  errno = ENOENT;
-  return nullptr;
-}
-
-int mkostemp(char* pattern, int flags) {
-  DISTDB_SIMULATED(mkostemp, pattern, flags);
-  DrawName(*host, pattern);
-  return open(pattern, flags | O_RDWR | O_CREAT | O_EXCL, 0600);
-}
-
-char* mkdtemp(char* pattern) noexcept {
-  DISTDB_SIMULATED(mkdtemp, pattern);
-  DrawName(*host, pattern);
-  return mkdir(pattern, 0700) == 0 ? pattern : nullptr;
-}
-
-// A process may die before each change of a name.
-int mkdir(const char* path, mode_t mode) noexcept {
-  CountCall();
-  return DISTDB_REAL(mkdir)(path, mode);
-}
-
-int link(const char* from, const char* to) noexcept {
-  CountCall();
-  return DISTDB_REAL(link)(from, to);
-}
-
-int rename(const char* from, const char* to) noexcept {
-  DISTDB_SIMULATED(rename, from, to);
-  const Machine& machine = host->self().machine;
-  if (machine.on_rename != nullptr) machine.on_rename(to);
-  host->CountCall();
-  return DISTDB_REAL(rename)(from, to);
-}
-
-int renameat(int from_dir, const char* from, int to_dir,
-             const char* to) noexcept {
-  CountCall();
-  return DISTDB_REAL(renameat)(from_dir, from, to_dir, to);
-}
-
-int renameat2(int from_dir, const char* from, int to_dir, const char* to,
-              unsigned flags) noexcept {
-  CountCall();
-  return DISTDB_REAL(renameat2)(from_dir, from, to_dir, to, flags);
-}
-
-int remove(const char* path) noexcept {
-  CountCall();
-  return DISTDB_REAL(remove)(path);
-}
-
-int unlink(const char* path) noexcept {
-  CountCall();
-  return DISTDB_REAL(unlink)(path);
-}
-
-int unlinkat(int dir, const char* path, int flags) noexcept {
-  CountCall();
-  return DISTDB_REAL(unlinkat)(dir, path, flags);
-}
 
 int isatty(int fd) noexcept {
   DISTDB_SIMULATED(isatty, fd);
@@ -192,15 +126,52 @@ ssize_t pread(int fd, void* to, size_t size, off_t offset) {
   return DISTDB_REAL(pread)(fd, to, size, offset);
 }
 
-// Nothing is cached while the disk hangs, and otherwise one byte in four is not.
 ssize_t preadv2(int fd, const iovec* to, int count, off_t offset, int flags) {
   DISTDB_SIMULATED(preadv2, fd, to, count, offset, flags);
-  const Time hangs_until = host->self().machine.disk.faults().reads_hang_until;
-  if ((flags & RWF_NOWAIT) != 0 &&
-      (host->now() < hangs_until || offset % 4 == 0))
-    return Result(-EAGAIN);
-  Hang(*host, hangs_until);
-  return DISTDB_REAL(preadv2)(fd, to, count, offset, flags & ~RWF_NOWAIT);
+  const std::span<const iovec> parts(to, static_cast<size_t>(count));
+  size_t size = 0;
+  for (const iovec& part : parts) size += part.iov_len;
+  if ((flags & RWF_NOWAIT) != 0 && size > 0) {
+    const Disk::Nowait nowait = host->self().machine.disk.faults().nowait;
+    if (nowait == Disk::Nowait::kUnsupported) return Result(-EOPNOTSUPP);
+    size = CachedBytes(*host, static_cast<uint64_t>(offset), size);
+    if (size == 0) {
+      const bool returns_zero = nowait == Disk::Nowait::kMayReturnZero &&
+                                host->self().disk_noise.OneIn(2);
+      return returns_zero ? 0 : Result(-EAGAIN);
+    }
+  }
+  ssize_t filled = 0;
+  for (const iovec& part : parts) {
+    const ssize_t got =
+        pread(fd, part.iov_base,
+              std::min(part.iov_len, size - static_cast<size_t>(filled)),
+              offset + filled);
+    if (got < 0) return got;
+    filled += got;
+  }
+  return filled;
+}
+
+ssize_t preadv(int fd, const iovec* to, int count, off_t offset) {
+  return preadv2(fd, to, count, offset, 0);
+}
+
+int mincore(void* address, size_t size, unsigned char* pages) noexcept {
+  DISTDB_SIMULATED(mincore, address, size, pages);
+  const size_t cached = CachedBytes(*host, 0, size);
+  const auto page_bytes = static_cast<size_t>(getpagesize());
+  for (size_t at = 0; at < size; at += page_bytes)
+    *pages++ = at < cached ? 1 : 0;
+  return 0;
+}
+
+ssize_t writev(int fd, const iovec* from, int count) {
+  DISTDB_SIMULATED(writev, fd, from, count);
+  std::string bytes;
+  for (const iovec& part : std::span(from, static_cast<size_t>(count)))
+    bytes.append(static_cast<const char*>(part.iov_base), part.iov_len);
+  return write(fd, bytes.data(), bytes.size());
 }
 
 ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
@@ -208,24 +179,27 @@ ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
   host->CountCall();
   // Preallocation is free. It is sized for real machines, which are far faster than throttled ones.
   const absl::string_view data(static_cast<const char*>(bytes), size);
-  const size_t cost = IsZeros(data) ? 0 : size;
+  const bool is_free = IsZeros(data);
+  const ssize_t taken = AdmitWrite(*host, fd, offset, data);
+  if (taken < 0) return Result(taken);
+  const ssize_t written =
+      DISTDB_REAL(pwrite)(fd, bytes, static_cast<size_t>(taken), offset);
+  const size_t cost = is_free ? 0 : static_cast<size_t>(taken);
   host->Compute(cost);
-  if (const int error = CheckRoom(*host, fd, offset + static_cast<off_t>(size)))
-    return Result(error);
   host->self().machine.disk_queue.Add(host->now(), cost);
-  host->self().machine.disk.NoteWrite(fd, static_cast<uint64_t>(offset), data);
-  return DISTDB_REAL(pwrite)(fd, bytes, size, offset);
+  return written;
 }
 
 int ftruncate(int fd, off_t size) noexcept {
   DISTDB_SIMULATED(ftruncate, fd, size);
-  const bool grows = size > SizeOfFile(fd);
-  if (const int error = grows ? CheckRoom(*host, fd, size) : 0)
-    return Result(error);
-  const int result = DISTDB_REAL(ftruncate)(fd, size);
-  // It has to hear of a smaller size before the file grows again.
-  if (result == 0) host->self().machine.disk.NoteSize(fd);
-  return result;
+  Disk& disk = host->self().machine.disk;
+  const auto before = static_cast<uint64_t>(SizeOfFile(fd));
+  const auto after = static_cast<uint64_t>(size);
+  if (after > before && after > host->self().file_bytes_max)
+    return Result(-EFBIG);
+  if (after > before && after > disk.SizeMax(before)) return Result(-ENOSPC);
+  disk.NoteSize({.name = PathOfDescriptor(fd).c_str()}, after);
+  return DISTDB_REAL(ftruncate)(fd, size);
 }
 
 // The file stays sparse, which saves memory.
@@ -254,21 +228,33 @@ int fdatasync(int fd) {
 
 int syncfs(int fd) noexcept {
   DISTDB_SIMULATED(syncfs, fd);
-  return fsync(fd);
+  const int result = fsync(fd);
+  if (result == 0) host->self().machine.disk.SyncAll();
+  return result;
 }
 
 int statvfs(const char* path, struct statvfs* found) noexcept {
   DISTDB_SIMULATED(statvfs, path, found);
   constexpr fsblkcnt_t kBlocks = 1 << 24;
-  const Disk::Faults& faults = host->self().machine.disk.faults();
+  Disk& disk = host->self().machine.disk;
   const fsblkcnt_t free =
-      faults.fills > 0 ? 0
-                       : faults.free_bytes.value_or(kBlocks / 2 * 4096) / 4096;
-  *found = {.f_bsize = 4096,
-            .f_frsize = 4096,
+      std::min(disk.FreeBytes(),
+               disk.faults().free_bytes.value_or(UINT64_MAX)) /
+      Disk::kBlockBytes;
+  *found = {.f_bsize = Disk::kBlockBytes,
+            .f_frsize = Disk::kBlockBytes,
             .f_blocks = kBlocks,
             .f_bfree = free,
             .f_bavail = free};
+  return 0;
+}
+
+// Only the type is set. The real one depends on where the simulator runs.
+int fstatfs(int fd, struct statfs* found) noexcept {
+  DISTDB_SIMULATED(fstatfs, fd, found);
+  const bool is_overlay =
+      host->self().machine.disk.faults().nowait == Disk::Nowait::kUnsupported;
+  *found = {.f_type = is_overlay ? OVERLAYFS_SUPER_MAGIC : EXT4_SUPER_MAGIC};
   return 0;
 }
 

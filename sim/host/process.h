@@ -90,6 +90,7 @@ struct Process {
   Machine& machine;
   Dice entropy;
   Dice noise;
+  Dice disk_noise;  // For short writes and the page cache.
   std::optional<int> status;
   int pauses = 0;
   // It is killed at so many more writes, syncs or changes of file names. 0: never.

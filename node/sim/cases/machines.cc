@@ -3,6 +3,7 @@
 
 #include "node/sim/cases/machines.h"
 
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -75,17 +76,15 @@ absl::StatusOr<ChildProcess> ChildProcess::Start(
   host::Process& process = node_sim::SpawnDistdb(
       TheHost(), machine, machine.name, {words.begin() + 1, words.end()},
       lies ? &LyingNodeMain : nullptr);
-  process.on_output = [&machine,
-                       out = std::make_shared<UniqueFd>(dup(streams.out)),
+  process.on_output = [out = std::make_shared<UniqueFd>(dup(streams.out)),
                        err = std::make_shared<UniqueFd>(dup(streams.err))](
                           int fd, absl::string_view text) {
     const UniqueFd& file = fd == STDOUT_FILENO ? *out : *err;
+    TheHost().CountCall();
     // The test's files are not on the machine's disk.
-    const int fills = std::exchange(machine.disk.faults().fills, 0);
-    DISTDB_CHECK(!file.is_open() || write(file.get(), text.data(),
-                                          text.size()) == std::ssize(text),
+    DISTDB_CHECK(!file.is_open() || syscall(SYS_write, file.get(), text.data(),
+                                            text.size()) == std::ssize(text),
                  "the temporary directory has room");
-    machine.disk.faults().fills = fills;
   };
   Children()[process.id] = &process;
   return ChildProcess(process.id);
