@@ -24,6 +24,7 @@
 #include "node/config/address_file.pb.h"
 #include "node/config/config.h"
 #include "node/config/config.pb.h"
+#include "node/config/write_whole.h"
 
 namespace distdb {
 namespace {
@@ -101,11 +102,7 @@ absl::Status WriteAddressFile(const std::string& path,
   UniqueFd file(open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
                      S_IRUSR | S_IWUSR));
   if (!file.is_open()) return FileError(draft, errno);
-  errno = ENOSPC;  // What a short write means.
-  if (write(file.get(), bytes.data(), bytes.size()) !=
-      static_cast<ssize_t>(bytes.size())) {
-    return FileError(draft, errno);
-  }
+  if (!WriteWhole(file, bytes)) return FileError(draft, errno);
   file.Close();
   if (std::rename(draft.c_str(), path.c_str()) != 0) {
     return FileError(path, errno);

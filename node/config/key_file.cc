@@ -17,6 +17,7 @@
 #include "absl/strings/str_format.h"
 #include "net/tls/keys.h"
 #include "net/unique_fd.h"
+#include "node/config/write_whole.h"
 
 namespace distdb {
 namespace {
@@ -60,7 +61,11 @@ absl::Status WriteNewFile(const std::string& path, const std::string& text,
                           mode_t mode) {
   const std::string parent = std::filesystem::path(path).parent_path();
   const std::string folder = parent.empty() ? "." : parent;
-  if (mkdir(folder.c_str(), S_IRWXU) != 0 && errno != EEXIST) {
+  if (mkdir(folder.c_str(), S_IRWXU) == 0) {
+    // A user may have the right to create a directory, but not to read its parent.
+    absl::Status named = SyncDirectory(folder + "/..");
+    if (!named.ok() && !absl::IsPermissionDenied(named)) return named;
+  } else if (errno != EEXIST) {
     return FileError(folder, errno, "cannot create this directory");
   }
   const UniqueFd file(
@@ -70,10 +75,7 @@ absl::Status WriteNewFile(const std::string& path, const std::string& text,
         path, " already exists; choose another path, or remove it first"));
   }
   if (!file.is_open()) return FileError(path, errno, "cannot write this file");
-  errno = ENOSPC;  // What a short write means.
-  if (write(file.get(), text.data(), text.size()) !=
-          static_cast<ssize_t>(text.size()) ||
-      fsync(file.get()) != 0) {
+  if (!WriteWhole(file, text) || fsync(file.get()) != 0) {
     const int error = errno;
     unlink(path.c_str());  // Half of it would stand in the way of the next try.
     return FileError(path, error, "cannot write this file");
@@ -144,7 +146,7 @@ absl::Status ReplaceFileKeepingMode(const std::string& path,
         chown(draft.c_str(), old.st_uid, old.st_gid) == 0 || errno == EPERM;
     if (is_owned && chmod(draft.c_str(), old.st_mode & ALLPERMS) == 0 &&
         std::rename(draft.c_str(), target.c_str()) == 0)
-      return absl::OkStatus();
+      return SyncDirectory(std::filesystem::path(target).parent_path());
     error.assign(errno, std::generic_category());
     std::remove(draft.c_str());
   }

@@ -101,7 +101,7 @@ TEST_F(KeyFileTest, IsThereAsAWholeOrNotAtAll) {
   ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &small), 0);
   const absl::Status written = WriteKeyFile(path(), *key);
   ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &before), 0);
-  EXPECT_THAT(std::string(written.message()), HasSubstr("No space left"));
+  EXPECT_THAT(std::string(written.message()), HasSubstr("File too large"));
   EXPECT_FALSE(std::filesystem::exists(path()));
   WriteNew();
 }
