@@ -41,8 +41,8 @@ std::string WithField(const std::string& config, const std::string& name,
 
 std::vector<std::string> LogFilesOf(const Node& node) {
   std::vector<std::string> files;
-  for (const auto& file : std::filesystem::directory_iterator(
-           absl::StrCat(node.dir, "/node-", node.id))) {
+  for (const auto& file :
+       std::filesystem::directory_iterator(node.data_dir())) {
     if (absl::StartsWith(file.path().filename().string(), "log"))
       files.push_back(file.path());
   }
@@ -50,10 +50,20 @@ std::vector<std::string> LogFilesOf(const Node& node) {
   return files;
 }
 
+void RemoveLog(const Node& node) {
+  node.machine.disk.SyncAll();
+  for (const std::string& file : LogFilesOf(node))
+    std::filesystem::remove(file);
+}
+
 std::string LastLineOf(const host::Process& process) {
   const std::vector<std::string> lines =
       absl::StrSplit(process.output, '\n', absl::SkipEmpty());
   return lines.empty() ? "" : lines.back();
+}
+
+bool AdvisesToMoveLog(const host::Process& process) {
+  return absl::StrContains(LastLineOf(process), "move the files log*");
 }
 
 void Stall(const Node& node, Duration length, Dice& dice) {
@@ -67,7 +77,9 @@ Cluster::Cluster(const std::string& name, const Plan& plan, host::Host* host,
       plan_(plan),
       host_(*host),
       story_(*story),
-      operator_machine_(host->AddMachine(name + "-operator")) {}
+      operator_machine_(host->AddMachine(name + "-operator")) {
+  operator_machine_.disk.faults().short_write_one_in = plan.short_write_one_in;
+}
 
 host::Machine& Cluster::NewMachine() {
   host::Machine& machine =
@@ -77,6 +89,8 @@ host::Machine& Cluster::NewMachine() {
       dice.Within(2 * plan_.drift_ppm_max) - plan_.drift_ppm_max;
   machine.wall_offset = dice.Within(plan_.drift_ppm_max * 100 * kMicrosecond);
   machine.open_files_max = plan_.open_files_max;
+  machine.disk.faults().short_write_one_in = plan_.short_write_one_in;
+  machine.disk.faults().nowait = plan_.nowait;
   return machine;
 }
 
@@ -289,11 +303,9 @@ void Cluster::Supervise(Node& node) {
     const int status = *node.process->status;
     if (status == host::kKilled) continue;
     story_.Tell(node.name(), absl::StrCat("(exits with ", status, ")"));
-    if (node.is_corrupted &&
-        absl::StrContains(LastLineOf(*node.process), "move the files log*")) {
+    if (node.is_corrupted && AdvisesToMoveLog(*node.process)) {
       story_.Tell("operator", "removes the log of " + node.name());
-      for (const std::string& file : LogFilesOf(node))
-        std::filesystem::remove(file);
+      RemoveLog(node);
       node.is_corrupted = false;
       node.may_fail = true;
     }

@@ -38,6 +38,7 @@ struct Access {
 
 struct Node {
   std::string name() const { return "node " + std::to_string(id); }
+  std::string data_dir() const { return absl::StrCat(dir, "/node-", id); }
   bool is_up() const { return process != nullptr && process->is_alive(); }
 
   const int id;
@@ -68,7 +69,11 @@ std::string WithField(const std::string& config, const std::string& name,
                       const absl::AlphaNum& value);
 // The segments and snapshots, oldest first.
 std::vector<std::string> LogFilesOf(const Node& node);
+// No power failure brings them back.
+void RemoveLog(const Node& node);
 std::string LastLineOf(const host::Process& process);
+// Whether it has exited with the remedy for a corrupted log.
+bool AdvisesToMoveLog(const host::Process& process);
 // Blocks a thread of the node at one of its next writes or syncs. The node is up.
 void Stall(const Node& node, Duration length, Dice& dice);
 

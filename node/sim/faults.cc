@@ -212,8 +212,7 @@ void Faults::Stop(Action& action, Node& node) {
       Tell(action, node, "has no power");
     } else if (action.act == Act::kLostDisk) {
       Tell(action, node, "loses its log, and is down");
-      for (const std::string& file : LogFilesOf(node))
-        std::filesystem::remove(file);
+      RemoveLog(node);
     } else if (action.act != Act::kRestart) {
       Tell(action, node, "is killed, and down");
     }
@@ -307,6 +306,12 @@ void Faults::BreakDisk(Action& action, Node& node) {
         std::max(faults.hangs_until, host_.now() + action.length);
     if (reads_too) faults.reads_hang_until = faults.hangs_until;
     host_.Sleep(action.length);
+  } else if (action.act == Act::kFullDisk && action.dice.OneIn(2)) {
+    const uint64_t free = action.dice.OneOf<uint64_t>({0, 8'192, 100'000});
+    Tell(action, node, absl::StrCat("has a disk with ", free, " bytes free"));
+    node.machine.disk.LeaveFree(free);
+    host_.Sleep(action.length);
+    faults.capacity.reset();
   } else if (action.act == Act::kFullDisk) {
     Tell(action, node, "has a full disk");
     ++faults.fills;

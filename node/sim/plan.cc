@@ -26,13 +26,15 @@ constexpr uint64_t kActionsMax = 40;
 constexpr uint64_t kClientsMax = 5;
 constexpr Duration kActiveTime = 12 * kSecond;
 constexpr uint64_t kLoadOneIn = 8;
+constexpr uint64_t kDiskCheckOneIn = 4;
 // Under load the faults begin later, when the cluster has a leader.
 constexpr Duration kWarmUp = 6 * kSecond;
 
 // Asks for the settings one after the other. The first choice is the simplest.
 class Settings {
  public:
-  explicit Settings(sim::Chooser* chooser) : chooser_(*chooser) {}
+  explicit Settings(sim::Chooser* chooser, uint64_t first = 0)
+      : chooser_(*chooser), next_(first) {}
 
   uint64_t Below(uint64_t bound) {
     return chooser_.Choose(
@@ -45,7 +47,7 @@ class Settings {
 
  private:
   sim::Chooser& chooser_;
-  uint64_t next_ = 0;
+  uint64_t next_;
 };
 
 void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
@@ -319,6 +321,26 @@ void DrawLoadActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
   for (Action& action : plan.actions) action.at = action.at + kWarmUp;
 }
 
+void DrawDisks(sim::Chooser& chooser, Plan& plan) {
+  // Beyond the other decisions, whose number varies.
+  constexpr uint64_t kFirstOccurrence = 100;
+  using enum host::Disk::Nowait;
+  Settings draw(&chooser, kFirstOccurrence);
+  plan.short_write_one_in = draw.OneOf<uint64_t>({0, 4, 30});
+  plan.nowait = draw.OneOf({kWorks, kWorks, kMayReturnZero, kUnsupported});
+  if (!plan.has_log() || plan.has_load()) return;
+  if (draw.Below(4) > 0 && !plan.has_long_values())
+    plan.value_bytes_max = 1'500;
+  const uint64_t answer = chooser.Choose(
+      {.decision = Decision::kClusterAction, .occurrence = kFirstOccurrence},
+      kAnyAnswer);
+  Dice dice(answer);
+  if (answer == 0 || !dice.OneIn(kDiskCheckOneIn)) return;
+  plan.disk_check = Action{
+      .act = dice.OneOf({Act::kAllDisksFull, Act::kOneDiskFull, Act::kBadByte}),
+      .dice = dice};
+}
+
 void Schedule(Plan& plan) {
   for (const Action& action : plan.actions) {
     if (!action.is_late())
@@ -332,26 +354,49 @@ void Schedule(Plan& plan) {
 }  // namespace
 
 std::vector<absl::string_view> ActNames() {
-  return {"crash",          "crash at a call",
-          "power failure",  "restart",
-          "pause",          "isolation",
-          "cut link",       "reset connections",
-          "clock jump",     "full disk",
-          "hung disk",      "failed fsync",
-          "full memory",    "stranger",
-          "impostor",       "lost disk",
-          "corrupted log",  "Byzantine node",
-          "status",         "lead",
-          "members add",    "members replace",
-          "members remove", "upgrade",
-          "grant",          "backup",
-          "undo",           "compaction",
-          "renewal",        "move",
-          "revocation",     "reload",
-          "bystander",      "lone survivor",
-          "restore",        "killed command",
-          "members cancel", "burst",
-          "lost quorum",    "node stays down",
+  return {"crash",
+          "crash at a call",
+          "power failure",
+          "restart",
+          "pause",
+          "isolation",
+          "cut link",
+          "reset connections",
+          "clock jump",
+          "full disk",
+          "hung disk",
+          "failed fsync",
+          "full memory",
+          "stranger",
+          "impostor",
+          "lost disk",
+          "corrupted log",
+          "Byzantine node",
+          "status",
+          "lead",
+          "members add",
+          "members replace",
+          "members remove",
+          "upgrade",
+          "grant",
+          "backup",
+          "undo",
+          "compaction",
+          "renewal",
+          "move",
+          "revocation",
+          "reload",
+          "bystander",
+          "lone survivor",
+          "restore",
+          "killed command",
+          "members cancel",
+          "all disks full",
+          "one disk full",
+          "bad byte",
+          "burst",
+          "lost quorum",
+          "node stays down",
           "disk stays full"};
 }
 
@@ -399,8 +444,31 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
     DrawLoad(draw, plan);
     DrawLoadActions(chooser, draw, plan);
   }
+  DrawDisks(chooser, plan);
   Schedule(plan);
   return plan;
+}
+
+Plan ForDiskCheck(const Plan& plan) {
+  const Act act = plan.disk_check->act;
+  Dice dice = plan.disk_check->dice.For("cluster");
+  const int usual = plan.mode == Mode::kRaft ? 3 : 4;
+  const int voters = ToleratesAFault(plan) ? plan.voters : usual;
+  // Peers would repair what a node has lost without need.
+  const bool is_lone =
+      act != Act::kOneDiskFull && dice.OneIn(act == Act::kBadByte ? 2 : 5);
+  return {.mode = plan.mode,
+          .voters = is_lone ? 1 : voters,
+          .layout = Plan::Layout::kOpenHosts,
+          .memory_max = dice.OneOf<uint64_t>({1 << 30, 128 << 20}),
+          .settings = {{"segment_bytes", "65536"},
+                       {"snapshot_log_bytes", dice.OneOf({"131072", "262144"})},
+                       {"retained_bytes_max", "16777216"}},
+          .open_files_max = plan.open_files_max,
+          .seed = plan.seed,
+          .short_write_one_in = plan.short_write_one_in,
+          .nowait = plan.nowait,
+          .drift_ppm_max = plan.drift_ppm_max};
 }
 
 std::string Describe(const Plan& plan) {
@@ -427,7 +495,12 @@ std::string Describe(const Plan& plan) {
   for (const ClientPlan& client : plan.clients)
     absl::StrAppend(&text, " ", kClients[static_cast<size_t>(client.kind)],
                     ";");
-  absl::StrAppend(&text, " ", plan.keys, " keys\n");
+  absl::StrAppend(&text, " ", plan.keys, " keys, with values of up to about ",
+                  plan.value_bytes_max, " bytes\n");
+  constexpr const char* kNowait[] = {"works", "may return 0", "is unsupported"};
+  absl::StrAppend(
+      &text, "disks: ", plan.short_write_one_in == 0 ? "" : "short writes; ",
+      "RWF_NOWAIT ", kNowait[static_cast<size_t>(plan.nowait)], "\n");
   if (plan.has_load()) {
     constexpr const char* kResources[] = {"links", "disks", "CPUs"};
     const LoadPlan& load = plan.load;
@@ -449,6 +522,11 @@ std::string Describe(const Plan& plan) {
             ? "  after healing: "
             : absl::StrCat("  at ", action.at.value() / kMillisecond, " ms: "),
         ActNames()[static_cast<size_t>(action.act)], "\n");
+  }
+  if (plan.disk_check.has_value()) {
+    absl::StrAppend(&text, "at the end, in a new cluster: ",
+                    ActNames()[static_cast<size_t>(plan.disk_check->act)],
+                    "\n");
   }
   return text;
 }

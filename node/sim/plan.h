@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "core/types.h"
 #include "sim/choice/choice.h"
 #include "sim/host/dice.h"
+#include "sim/host/disk.h"
 #include "sim/host/network.h"
 #include "sim/plan/run_options.h"
 
@@ -66,6 +68,10 @@ enum class Act : uint8_t {
   // These two are only counted.
   kKilledCommand,
   kCancel,
+  // The checks of disks, which are never among a plan's actions.
+  kAllDisksFull,
+  kOneDiskFull,
+  kBadByte,
   // The faults that only runs under load have.
   kBurst,
   kLostQuorum,
@@ -130,6 +136,7 @@ struct Plan {
     kOwnCertificates
   };
 
+  bool has_long_values() const { return has_log() && value_bytes_max > 1'000; }
   bool stresses_storage() const {
     return has_log() && value_bytes_max > 10'000;
   }
@@ -165,17 +172,23 @@ struct Plan {
   uint64_t seed = 0;  // Of keys, latencies and other noise.
   host::Network::Options network;
   Duration sync_time_max = 0;
+  uint64_t short_write_one_in = 0;
+  host::Disk::Nowait nowait = host::Disk::Nowait::kWorks;
   int64_t drift_ppm_max = 0;
   uint32_t keys = 1;
   size_t value_bytes_max = 0;
   std::vector<ClientPlan> clients;
   LoadPlan load;
-  std::vector<Action> actions;  // By time, and then the late ones by kind.
-  Time heals_at;                // All faults have ended by then.
+  std::vector<Action> actions;       // By time, and then the late ones by kind.
+  Time heals_at;                     // All faults have ended by then.
+  std::optional<Action> disk_check;  // It comes last, and has its own cluster.
 };
 
 // Of `options` it heeds the mode, the number of nodes and `overload`.
 Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options);
+
+// The cluster of `plan.disk_check`, which must be set. It has small segments, and no other faults.
+Plan ForDiskCheck(const Plan& plan);
 
 // A few lines for people.
 std::string Describe(const Plan& plan);

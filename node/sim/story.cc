@@ -20,7 +20,10 @@ const OwnProperties& Own() {
                                  sim::AddPropertyNamed("Durability"),
                                  sim::AddPropertyNamed("LoadRecovers"),
                                  sim::AddPropertyNamed("StableUnderLoad"),
-                                 sim::AddPropertyNamed("BoundedTraffic")};
+                                 sim::AddPropertyNamed("BoundedTraffic"),
+                                 sim::AddPropertyNamed("SpaceIsFreed"),
+                                 sim::AddPropertyNamed("FullDiskIsLocal"),
+                                 sim::AddPropertyNamed("DamageIsContained")};
   return own;
 }
 
@@ -32,7 +35,8 @@ std::vector<Property> AllChecked() {
       kNondeterminism,     Own().readiness,  Own().commands,  Own().revocation,
       Own().whole_restore, Own().locks,      Own().isolation, Own().grants,
       Own().authenticity,  Own().durability, kNoEarlyExpiry,  Own().recovery,
-      Own().stability,     Own().traffic};
+      Own().stability,     Own().traffic,    Own().space,     Own().one_disk,
+      Own().damage};
 }
 
 void Story::Tell(absl::string_view who, absl::string_view what) {

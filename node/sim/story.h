@@ -33,6 +33,10 @@ struct OwnProperties {
   Property recovery;  // A load that the cluster can carry is soon served again.
   Property stability;  // Overload alone costs no leader and no lease.
   Property traffic;    // Bytes sent per byte committed are bounded.
+  Property space;      // Deleting and compacting frees disk space.
+  Property
+      one_disk;  // One full disk affects only its node, and only while the data does not fit.
+  Property damage;  // A bad byte costs only what it has damaged.
 };
 const OwnProperties& Own();
 std::vector<Property> AllChecked();

@@ -247,7 +247,7 @@ absl::Status Workload::SendPipeline(Client& client, RedisConnection& redis) {
 
 // Between long values that are soon overwritten, these stay on disk, so cleaning has to move them.
 std::string Workload::KeptValue(const std::string& key) const {
-  return plan_.stresses_storage() ? key + std::string(1'000, '.') : "1";
+  return plan_.has_long_values() ? key + std::string(1'000, '.') : "1";
 }
 
 absl::Status Workload::WriteToKeep(Client& client, RedisConnection& redis) {

@@ -21,9 +21,11 @@
 #include "absl/strings/str_replace.h"
 #include "core/check.h"
 #include "node/sim/authenticity.h"
+#include "node/sim/bad_byte.h"
 #include "node/sim/cluster.h"
 #include "node/sim/connections.h"
 #include "node/sim/faults.h"
+#include "node/sim/full_disks.h"
 #include "node/sim/load.h"
 #include "node/sim/operator.h"
 #include "node/sim/program.h"
@@ -129,6 +131,24 @@ class World {
     if (restore != plan_.actions.end())
       RestoreAndCheck(next_plan_, restore->dice, cluster_, next_cluster_,
                       story_);
+    if (plan_.disk_check.has_value()) CheckDisks(*plan_.disk_check);
+  }
+
+  void CheckDisks(const Action& check) {
+    authenticity_.reset();
+    cluster_.ShutDown();
+    next_cluster_.ShutDown();
+    story_.Count(check.act);
+    const Plan& plan = disk_plan_.emplace(ForDiskCheck(plan_));
+    Cluster& cluster = disk_cluster_.emplace("disks", plan, &host_, &story_);
+    cluster.Create();
+    if (check.act == Act::kAllDisksFull) {
+      FillAllDisksAndCheck(plan, check.dice, cluster, story_);
+    } else if (check.act == Act::kOneDiskFull) {
+      FillOneDiskAndCheck(plan, check.dice, cluster, story_);
+    } else {
+      DamageBytesAndCheck(plan, check.dice, cluster, story_);
+    }
   }
 
   void AwaitService(const Node& node) {
@@ -215,6 +235,8 @@ class World {
   Load load_{plan_, &cluster_, &host_, &story_};
   Faults faults_{plan_, &workload_, &cluster_, &host_, &story_};
   std::optional<Authenticity> authenticity_;
+  std::optional<Plan> disk_plan_;
+  std::optional<Cluster> disk_cluster_;
 };
 
 // A RunResult in memory that the child shares with its parent.

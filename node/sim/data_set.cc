@@ -1,0 +1,155 @@
+#include "node/sim/data_set.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "node/etcd/rpc.pb.h"
+#include "node/sim/operator.h"
+
+namespace distdb::node_sim {
+namespace {
+
+constexpr char kSpareKey[] = "spare";
+constexpr size_t kGrowthBytes = 30'000;
+
+}  // namespace
+
+DataSet::DataSet(const Plan& plan, const Node& server, size_t value_bytes,
+                 Property property, Story* story)
+    : plan_(plan),
+      value_bytes_(value_bytes),
+      property_(property),
+      story_(*story),
+      redis_(server.access),
+      etcd_(server.access) {
+  Call({"SET", kSpareKey, "1"});
+  Revision();  // The first etcd request starts the history.
+}
+
+void DataSet::Await(absl::string_view failure,
+                    absl::FunctionRef<absl::Status()> attempt) {
+  absl::Status status;
+  Persist(plan_, [&] { return (status = attempt()).ok(); });
+  story_.Expect(property_, status.ok(),
+                absl::StrCat(failure, ": ", status.message()));
+  host::Host::Current()->Sleep(kMicrosecond);  // A violation ends the run here.
+}
+
+std::string DataSet::ValueOf(absl::string_view name) const {
+  std::string value = absl::StrCat("<", name, ">");
+  value.resize(value_bytes_, '.');
+  return value;
+}
+
+void DataSet::Call(const RedisConnection::Words& words) {
+  Await(words[0] + " keeps failing",
+        [&] { return StatusOf(redis_.Call(words)); });
+}
+
+absl::Status DataSet::TryToGrow() {
+  std::map<std::string, std::string> added;
+  RedisConnection::Words words{"MSET"};
+  while (added.size() < std::max<size_t>(kGrowthBytes / value_bytes_, 1)) {
+    const std::string key =
+        absl::StrFormat("data/%05d", next_key_ + added.size());
+    added[key] = ValueOf(key);
+    words.insert(words.end(), {key, added[key]});
+  }
+  absl::Status status = StatusOf(redis_.Call(std::move(words)));
+  if (!status.ok()) return status;
+  next_key_ += added.size();
+  values_.merge(added);
+  return status;
+}
+
+void DataSet::Grow(size_t bytes) {
+  for (const size_t first = next_key_;
+       (next_key_ - first) * value_bytes_ < bytes;)
+    Await("writes keep failing", [this] { return TryToGrow(); });
+}
+
+std::string DataSet::SwapOldest() {
+  auto& [key, value] = *values_.begin();
+  std::string old = std::exchange(value, ValueOf("swapped"));
+  etcdserverpb::TxnRequest request;
+  etcdserverpb::Compare& compare = *request.add_compare();
+  compare.set_key(key);
+  compare.set_target(etcdserverpb::Compare::VALUE);
+  compare.set_value(old);
+  etcdserverpb::PutRequest& put = *request.add_success()->mutable_request_put();
+  put.set_key(key);
+  put.set_value(value);
+  Await("a transaction keeps failing",
+        [&] { return etcd_.Call("kv/txn", request); });
+  return old;
+}
+
+void DataSet::DeleteAllButEvery(size_t step) {
+  RedisConnection::Words words{"DEL"};
+  size_t count = 0;
+  for (const auto& [key, value] : values_) {
+    if (step == 0 || ++count % step != 0) words.push_back(key);
+  }
+  story_.Tell("operator", absl::StrCat("deletes ", words.size() - 1, " of ",
+                                       values_.size(), " keys"));
+  Call(words);
+  for (const std::string& key : words) values_.erase(key);
+}
+
+void DataSet::Compact() {
+  // A compaction keeps the values that its own revision has deleted.
+  Call({"DEL", kSpareKey});
+  etcdserverpb::CompactionRequest request;
+  request.set_revision(Revision());
+  story_.Tell("operator",
+              absl::StrCat("compacts to revision ", request.revision()));
+  Await("a compaction keeps failing", [&] {
+    const absl::Status status = etcd_.Call("kv/compaction", request);
+    return absl::StrContains(status.message(), "has been compacted")
+               ? absl::OkStatus()
+               : status;
+  });
+}
+
+int64_t DataSet::Revision() {
+  etcdserverpb::RangeRequest request;
+  request.set_key(kSpareKey);
+  etcdserverpb::RangeResponse response;
+  Await("reads keep failing",
+        [&] { return etcd_.Call("kv/range", request, &response); });
+  return response.header().revision();
+}
+
+absl::Status DataSet::TryToReadAt(int64_t revision) {
+  etcdserverpb::RangeRequest request;
+  request.set_key(kSpareKey);
+  request.set_revision(revision);
+  return etcd_.Call("kv/range", request);
+}
+
+void DataSet::Verify(const Node& node, absl::string_view damaged_key) {
+  RedisConnection redis(node.access);
+  const auto read = [&](const RedisConnection::Words& words) {
+    const RespValue reply = redis.Call(words);
+    for (size_t i = 0; i < reply.elements.size(); ++i) {
+      const std::string& key = words.at(i + 1);
+      story_.Expect(
+          Own().durability, reply.elements[i].text == values_.at(key),
+          absl::StrCat(node.name(), " lacks an acknowledged write: ", key));
+    }
+    return StatusOf(reply);
+  };
+  RedisConnection::Words intact{"MGET"};
+  for (const auto& [key, value] : values_) {
+    if (key != damaged_key) intact.push_back(key);
+  }
+  if (!damaged_key.empty())
+    read({"MGET", std::string(damaged_key)}).IgnoreError();
+  Await(node.name() + " does not serve intact values",
+        [&] { return read(intact); });
+}
+
+}  // namespace distdb::node_sim

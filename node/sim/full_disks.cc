@@ -1,0 +1,163 @@
+#include "node/sim/full_disks.h"
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "core/modes.h"
+#include "node/etcd/rpc.pb.h"
+#include "node/sim/connections.h"
+#include "node/sim/data_set.h"
+#include "node/sim/operator.h"
+
+namespace distdb::node_sim {
+namespace {
+
+// Deleting four fifths of this frees the margin that a node needs to take writes.
+constexpr size_t kDataBytes = 3 << 20;
+// Nodes compact no history below 16 MiB to make room, and retain at least as much for a peer.
+constexpr size_t kLargeDataBytes = 17 << 20;
+// A node looks at its free space every 5 s.
+constexpr Duration kNoticeTime = 7 * kSecond;
+
+uint64_t SegmentBytesOf(const Node& node) {
+  uint64_t bytes = 0;
+  for (const std::string& file : LogFilesOf(node)) {
+    if (absl::StrContains(file, "/log-"))
+      bytes += std::filesystem::file_size(file);
+  }
+  return bytes;
+}
+
+void LeaveFree(const Node& node, uint64_t bytes, Story& story) {
+  host::Disk& disk = node.machine.disk;
+  story.Tell("fault",
+             absl::StrCat(node.name(), " uses ", disk.UsedBytes(),
+                          " bytes of its disk, and another program leaves ",
+                          bytes, " free"));
+  disk.LeaveFree(bytes);
+}
+
+// Each renewal is a log entry, so the nodes' timers fire at different indexes.
+void StartRenewals(const Node& server, DataSet& data) {
+  etcdserverpb::LeaseGrantRequest grant;
+  grant.set_ttl(600);
+  etcdserverpb::LeaseGrantResponse lease;
+  data.Await("no lease is granted", [&] {
+    return EtcdConnection(server.access).Call("lease/grant", grant, &lease);
+  });
+  host::Host& host = *host::Host::Current();
+  host.Spawn(host.self().machine, "renewer",
+             [&host, &server, id = lease.id()]() -> int {
+               etcdserverpb::LeaseKeepAliveRequest renewal;
+               renewal.set_id(id);
+               for (EtcdConnection etcd(server.access);;
+                    host.Sleep(100 * kMillisecond)) {
+                 etcd.Call("lease/keepalive", renewal).IgnoreError();
+                 etcd.Cancel();
+               }
+             });
+}
+
+void AwaitWriteAt(const Node& node, DataSet& data) {
+  data.Await(node.name() + " refuses writes, though the data fits", [&] {
+    return StatusOf(RedisConnection(node.access).Call({"SET", "note", "1"}));
+  });
+}
+
+// Nodes that start together have their timers in step, unlike real ones.
+void RestartInTurn(Cluster& cluster, Dice& dice) {
+  host::Host& host = *host::Host::Current();
+  for (const Node* const node : cluster.Nodes(&Node::is_up)) {
+    host.Sleep(dice.Within(700 * kMillisecond));
+    host.Kill(*node->process);
+  }
+}
+
+}  // namespace
+
+void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
+                          Story& story) {
+  host::Host& host = *host::Host::Current();
+  RestartInTurn(cluster, dice);
+  const Node& server = cluster.PickServer(dice);
+  DataSet data(plan, server, dice.OneOf<size_t>({4'000, 10'000}), Own().space,
+               &story);
+  const auto is_running = [](const Node& node) { return node.holds == 0; };
+  for (const Node* const node : cluster.Nodes()) AwaitWriteAt(*node, data);
+  for (int down = dice.OneIn(3) ? 0 : RowOf(plan.mode).faults_max(plan.voters);
+       down > 0; --down) {
+    Node& node = *cluster.Pick(dice, [&](const Node& each) {
+      return is_running(each) && &each != &server;
+    });
+    story.Tell("fault", node.name() + " is killed, and stays down");
+    ++node.holds;
+    host.Kill(*node.process);
+  }
+  const std::vector<Node*> running = cluster.Nodes(is_running);
+  if (!dice.OneIn(3)) StartRenewals(server, data);
+  data.Grow(kDataBytes);
+  const bool clients_fill = dice.OneIn(2);
+  for (const Node* const node : running)
+    LeaveFree(*node,
+              clients_fill ? 2 << 20 : dice.OneOf<uint64_t>({0, 0, 100'000}),
+              story);
+  while (clients_fill && data.TryToGrow().ok()) continue;
+  host.Sleep(dice.Within(kNoticeTime));
+
+  const uint64_t before = SegmentBytesOf(server);
+  // If each segment keeps some values, cleaning must copy them before it frees anything.
+  data.DeleteAllButEvery(dice.OneOf<size_t>({0, 5, 5}));
+  data.Compact();
+  for (const Node* const node : running) {
+    data.Await(node->name() + " frees too little space", [&] {
+      const uint64_t bytes = SegmentBytesOf(*node);
+      return bytes < before * 2 / 3
+                 ? absl::OkStatus()
+                 : absl::ResourceExhaustedError(absl::StrCat(
+                       "its segments take ", bytes, " bytes of ", before));
+    });
+    AwaitWriteAt(*node, data);
+  }
+  data.Grow(50'000);
+  for (Node* const node : cluster.Nodes()) node->holds = 0;
+  for (const Node* const node : cluster.Nodes()) data.Verify(*node);
+}
+
+void FillOneDiskAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
+                         Story& story) {
+  host::Host& host = *host::Host::Current();
+  const Node& full = cluster.PickServer(dice);
+  const Node& server =
+      *cluster.Pick(dice, [&](const Node& each) { return &each != &full; });
+  const bool is_large = dice.OneIn(3);
+  const bool misses_most = is_large && dice.OneIn(3);
+  DataSet data(plan, server, is_large ? 120'000 : 10'000, Own().one_disk,
+               &story);
+  Operator(plan, &cluster, &host, &story)
+      .Insist({"retention", "--max_size=1GiB", "--max_age=24h"});
+  const int64_t first_revision = data.Revision();
+  data.Grow(is_large && !misses_most ? kLargeDataBytes : kDataBytes);
+  if (is_large || dice.OneIn(2)) data.DeleteAllButEvery(0);
+  for (const Node* const node : cluster.Nodes()) AwaitWriteAt(*node, data);
+
+  LeaveFree(full, dice.OneOf<uint64_t>({0, 500'000}), story);
+  host.Sleep(kNoticeTime);
+  data.Grow(misses_most ? kLargeDataBytes : kDataBytes / 2);
+  data.Await("one full disk has cost the history",
+             [&] { return data.TryToReadAt(first_revision); });
+
+  data.DeleteAllButEvery(misses_most ? 50 : 10);
+  data.Compact();
+  if (dice.OneIn(3)) {
+    story.Tell("fault", full.name() + " is killed");
+    host.Kill(*full.process);
+  }
+  AwaitWriteAt(full, data);
+  data.Verify(full);
+}
+
+}  // namespace distdb::node_sim
