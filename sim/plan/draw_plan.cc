@@ -64,6 +64,7 @@ class PlanDrawer : private Drawer {
     if (options_.rare_events) DrawRareEvents();
     if (options_.rare_events && plan.corners) DrawKnobs(*this);
     if (options_.rare_events && plan.corners) DrawStoredValues();
+    if (options_.rare_events && plan.corners) DrawValuesOnDisk();
     if (!lasts_hours_) DrawTimeOut(*this);
     if (options_.etcd) DrawEtcdFaults();
     DrawRequests(*this, options_);
@@ -340,6 +341,18 @@ class PlanDrawer : private Drawer {
       plan.disk.damaged_values_per_mille =
           kShares[Choose(Decision::kProtocol, std::size(kShares), 8)];
     }
+  }
+
+  // Most seeds of format 4 keep short values in real log segments, whatever else they have drawn.
+  void DrawValuesOnDisk() {
+    // Any number would do. This one leaves the seeds of most mutants as they were found.
+    constexpr uint64_t kOccurrence = 139'599'507;
+    if (plan.config.entry_format < kEntryFormat4 ||
+        Choose(Decision::kDiskBytes, 5, kOccurrence) == 0)
+      return;
+    plan.disk.bytes = true;
+    auto& bytes_min = plan.knobs[static_cast<size_t>(Knob::kStoredValueBytes)];
+    if (bytes_min == 0) bytes_min = 1;
   }
 
   // Two thirds of the seeds run the format that `init` creates.

@@ -46,6 +46,19 @@ TEST(DrawPlanTest, WhoeverFailsSharesOneBudget) {
   EXPECT_GT(full, static_cast<int>(kSeeds) / 3);
 }
 
+TEST(DrawPlanTest, MostSeedsWithALeaderStoreValuesOnDisk) {
+  for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
+    uint64_t storing = 0;
+    for (uint64_t seed = 0; seed < kSeeds; ++seed) {
+      const Plan plan = PlanOfSeed(seed, {.mode = mode});
+      if (plan.config.entry_format >= kEntryFormat4 && plan.disk.bytes &&
+          plan.knobs[static_cast<size_t>(Knob::kStoredValueBytes)] != 0)
+        ++storing;
+    }
+    EXPECT_GT(storing, kSeeds / 2);
+  }
+}
+
 TEST(DrawPlanTest, NewMachinesLieWhereTheClusterSurvivesIt) {
   RunOptions options;
   options.mode = Mode::kOrdered;
