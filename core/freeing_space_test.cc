@@ -89,6 +89,18 @@ TEST_P(FreeingSpaceTest,
             16 + (cluster_.now() - began) / (60 * kSecond));
 }
 
+TEST_P(FreeingSpaceTest, AFullFollowerQueuesLittleForItsDisk) {
+  cluster_.Restart(kDown);
+  cluster_.Run(15 * kSecond);
+  cluster_.FillDisk(kDown);
+  for (int i = 0; i < 30; ++i) Put(std::string(100'000, 'v'));
+  Put("last");
+  EXPECT_LT(cluster_.replica(kDown).Memory().retained_payloads, 1'000'000u);
+  cluster_.EmptyDisk(kDown);
+  cluster_.Run(15 * kSecond);
+  EXPECT_EQ(cluster_.Get(kDown, "k"), "last");
+}
+
 INSTANTIATE_TEST_SUITE_P(Modes, FreeingSpaceTest,
                          ::testing::Values(Mode::kRaft, Mode::kOrdered));
 

@@ -52,7 +52,9 @@ class Journal {
   }
 
   bool full() const { return retry_at_ != kNever; }
-  // What a write is told meanwhile: Unavailable.
+  // Much waits for a full disk. The retry needs room for all of it, so no more should be appended.
+  bool IsBackedUp() const { return refused_bytes_ > 256 * 1024; }
+  // What a write is told while it is full: Unavailable.
   absl::Status Admission() const {
     return full()
                ? absl::UnavailableError(
@@ -67,6 +69,7 @@ class Journal {
       record.token = NextToken();
       effects.persist.push_back(record);
     }
+    if (refused_bytes_ > 0) refused_bytes_ += record.payload.size();
     pending_.push_back(std::move(record));
   }
 
@@ -76,15 +79,18 @@ class Journal {
         pending_.front().token > token) {
       return std::nullopt;
     }
+    if (!full()) refused_bytes_ = 0;
     return pending_.pop_front();
   }
 
   // The disk took nothing from `token` on.
   void Refuse(Token token, Time now) {
     retry_at_ = now + retry_interval_;
+    refused_bytes_ = 1;
     for (size_t i = 0; i < pending_.size(); ++i) {
       Record& record = pending_[i];
       if (record.token >= token) record.token = kRefused;
+      refused_bytes_ += record.payload.size();
     }
   }
 
@@ -96,7 +102,7 @@ class Journal {
   // See fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(next_token_, pending_, retry_at_);
+    archive(next_token_, pending_, retry_at_, refused_bytes_);
   }
 
  private:
@@ -111,6 +117,7 @@ class Journal {
   Token next_token_{1};
   Fifo<Record> pending_;
   Time retry_at_ = kNever;
+  size_t refused_bytes_ = 0;  // Positive from a refusal until a retry succeeds.
 };
 
 }  // namespace distdb

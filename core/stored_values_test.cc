@@ -214,6 +214,24 @@ TEST(EntryValueTest, StillReadsAsTheStringViewThatWasReleased) {
   EXPECT_EQ(entry->value[0], *entry->value.data());
   EXPECT_EQ(std::string(entry->value.begin(), entry->value.end()), "value");
 }
+
+TEST(EntryValueTest, ChangesOfTheHistoryStillReadAsTheyWereReleased) {
+  Store store;
+  store.BeginHistory(1);
+  for (const uint64_t position : {2, 3}) {
+    store.BeginWrite();
+    store.Put("k", {.timestamp = Timestamp(position)},
+              std::to_string(position));
+  }
+  const KeyHistory& history = *store.history();
+  const KeyHistory::Change* const change =
+      history.FirstAfter("k", history.now() - 1);
+  ASSERT_EQ(change, &history.At(history.end() - 1));
+  const std::string& key = change->key;
+  EXPECT_EQ(key, "k");
+  EXPECT_TRUE(change->before->value.view() == "2");
+  EXPECT_EQ(history.FirstAfter("k", history.now()), nullptr);
+}
 #pragma GCC diagnostic pop
 
 }  // namespace

@@ -114,7 +114,7 @@ TEST_F(ApplyDeathTest, AnOlderVersionThatHasRottedIsNeitherReadNorSaved) {
   const Range then{.keys = {"k"}, .revision = static_cast<int64_t>(now())};
   Do(Put{.key = "k", .value = "new"});
   const KeyHistory& history = *store_.history();
-  const KeyHistory::Change& change = history.At(history.end() - 1);
+  const KeyChange& change = history.ChangeAt(history.end() - 1);
   store_.past().Begin(Seq(1), position_);
   const auto save = [&] {
     for (bool last = false; !last;) EncodeSnapshot(store_, last, 65'536);
@@ -483,7 +483,7 @@ TEST_F(HistoryTest, OneBatchCannotMakeItHoldMoreThanItsLimit) {
   copy_values(KeyHistory::kBytesWanted);
   size_t held = 0;
   for (uint64_t number = history.first(); number != history.end(); ++number) {
-    const auto& was = history.At(number).before;
+    const auto& was = history.ChangeAt(number).before;
     if (was.has_value()) held += was->value.size();
   }
   EXPECT_LT(held, KeyHistory::kBytesMax);

@@ -28,7 +28,7 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
     const KeyValueView kv{item.key, item.entry.value, LineageOf(item.entry)};
     return visit(kv.key, &kv, check);
   };
-  const auto visit_change = [&](const KeyHistory::Change& change) {
+  const auto visit_change = [&](const KeyChange& change) {
     if (!change.before.has_value()) return visit(change.key, nullptr, [] {});
     const KeyValueView kv{change.key, change.before->value,
                           change.before->lineage};
@@ -37,7 +37,7 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
   const bool is_past = revision != history.now();
   if (keys.IsOne()) {
     if (const auto change =
-            is_past ? history.FirstAfter(keys.key, revision) : std::nullopt) {
+            is_past ? history.ChangeAfter(keys.key, revision) : std::nullopt) {
       visit_change(*change);
     } else if (const auto item = entries.FindItem(keys.key)) {
       visit_entry(*item, [] {});
@@ -48,7 +48,7 @@ void VisitAt(const KeyRange& keys, Revision revision, const Store& store,
     if (keys.IsBefore(each.key)) return false;
     if (const auto change = each.is_unchanged
                                 ? std::nullopt
-                                : history.FirstAfter(each.key, revision))
+                                : history.ChangeAfter(each.key, revision))
       return visit_change(*change);
     return each.item.has_value()
                ? visit_entry(*each.item, [&] { each.at.CheckLong(); })
@@ -63,10 +63,10 @@ void VisitOverlaid(const KeyRange& keys, Revision revision,
   const KeyHistory& history = *store.history();
   const uint64_t later = history.FirstOf(revision + 1) + overlay.changes;
   const uint64_t later_offset =
-      later < history.end() ? history.At(later).offset : UINT64_MAX;
+      later < history.end() ? history.ChangeAt(later).offset : UINT64_MAX;
   VisitAt(keys, revision, store,
           [&](absl::string_view key, const KeyValueView* kv, auto check) {
-            const auto change = history.FirstAfter(key, revision);
+            const auto change = history.ChangeAfter(key, revision);
             if (!change.has_value() || change->offset >= later_offset)
               return visit(key, kv, check);
             if (change->deletes) return visit(key, nullptr, [] {});

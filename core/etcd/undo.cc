@@ -29,7 +29,7 @@ constexpr size_t kUndoVisitCost = 16;
 // What an undo restores of a key. Not set: the key does not exist.
 using KeyContent = std::optional<std::pair<ValueView, int64_t>>;
 
-KeyContent ContentBefore(const KeyHistory::Change& change) {
+KeyContent ContentBefore(const KeyChange& change) {
   if (!change.before.has_value()) return std::nullopt;
   change.CheckValue();
   return {{change.before->value, change.before->lineage.lease}};
@@ -97,10 +97,10 @@ class UndoPlanner {
     // Unlike Store::Find this has keys that have expired, until their delete is in the history.
     const EntryPtr entry = store_.entries().Find(key);
     const KeyHistory& history = *store_.history();
-    const KeyContent wanted = ContentBefore(history.At(after_to));
+    const KeyContent wanted = ContentBefore(history.ChangeAt(after_to));
     const KeyContent current = ContentOf(entry);
     const KeyContent base =
-        after_from == 0 ? current : ContentBefore(history.At(after_from));
+        after_from == 0 ? current : ContentBefore(history.ChangeAt(after_from));
     work_ +=
         std::max({ValueBytes(wanted), ValueBytes(current), ValueBytes(base)});
     if (AreSame(base, wanted, reader_)) return std::nullopt;
@@ -159,7 +159,7 @@ class UndoPlanner {
     uint64_t after_to = 0;
     uint64_t after_from = 0;
     for (uint64_t number = last; number >= history.first();) {
-      const KeyHistory::Change& change = history.At(number);
+      const KeyChange& change = history.ChangeAt(number);
       if (change.revision <= undo_.to) break;
       after_to = number;
       if (change.revision > undo_.from) after_from = number;
@@ -233,7 +233,7 @@ UndoStep::State StateAfter(const Answer& answer, const std::string& key,
   const KeyHistory& history = *store.history();
   const auto first = undo.to < history.intact()
                          ? std::nullopt
-                         : history.FirstAfter(key, undo.to);
+                         : history.ChangeAfter(key, undo.to);
   ValueReader reader;
   return first.has_value() &&
                  AreSame(ContentBefore(*first),

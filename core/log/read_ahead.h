@@ -42,7 +42,8 @@ class ReadAhead {
   void Keep(uint64_t position, std::string value);
 
   SegmentFiles& files_;
-  absl::flat_hash_map<uint64_t, std::string> values_;  // By position.
+  // By position.
+  absl::flat_hash_map<uint64_t, std::string> values_;  // not iterated
   size_t bytes_ = 0;                                   // Of those.
   std::string buffer_;
 };

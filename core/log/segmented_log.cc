@@ -22,8 +22,6 @@ constexpr uint64_t kBlockBytes = 4096;
 // Cleaning copies this much with each write, and as much as the write brings, up to a limit.
 constexpr size_t kCopiedBytesMin = 512 * 1024;
 constexpr size_t kCopiedBytesMax = 8 * 1024 * 1024;
-// Of the reserve of a log with many values, beyond the room for a snapshot.
-constexpr uint64_t kBorrowedSegments = 3;
 
 }  // namespace
 
@@ -171,6 +169,8 @@ bool SegmentedLog::Place(const Value& value, Token record, size_t offset) {
 void SegmentedLog::Repair(const Value& value, absl::string_view bytes) {
   // While the disk is full or hangs, these would pile up. The value is asked for again.
   if (repair_bytes_ >= kCopiedBytesMax) return;
+  // After an eviction, the deletes need the room first.
+  if (is_on_reserve_ && has_evicted_) return;
   repairs_.emplace_back(value, bytes);
   repair_bytes_ += bytes.size();
 }
@@ -178,11 +178,13 @@ void SegmentedLog::Repair(const Value& value, absl::string_view bytes) {
 size_t SegmentedLog::Evict(uint64_t bytes) {
   const std::vector<uint64_t> evicted = values_.Evict(bytes);
   for (const uint64_t number : evicted) emptied_.push_back(SegmentName(number));
+  has_evicted_ |= !evicted.empty();
   return evicted.size();
 }
 
 void SegmentedLog::Review(const ValueSegments::Policy& policy) {
   policy_ = policy;
+  has_evicted_ &= HasDamaged();
   if (!has_values_) return;
   for (const uint64_t number : values_.Review(policy))
     emptied_.push_back(SegmentName(number));
@@ -229,6 +231,7 @@ absl::Status SegmentedLog::Write(const Room& room) {
   const auto write = [&] { return TryWrite(room); };
   const absl::Status status =
       room.give_up ? reserve_.MakeRoomFor(segment_bytes_, write) : write();
+  has_given_up_ |= room.give_up;
   is_short_of_room_ |= room.give_up || absl::IsResourceExhausted(status);
   if (status.ok()) {
     if (names_pending_ != Token(0))
@@ -274,20 +277,21 @@ uint64_t SegmentedLog::FullReserve(const Room& room) const {
 
 uint64_t SegmentedLog::LeastReserve(const Room& room) const {
   const uint64_t for_snapshot = ReserveFor(room.snapshot_bytes);
-  if (!room.may_borrow || for_snapshot == 0) return for_snapshot;
-  // A snapshot can spare one segment. Where there is much to clean, only cleaning gets it.
+  // A snapshot can spare one segment.
   const bool only_cleans = first_pending() == Token(0) && values_.IsCleaning();
-  return for_snapshot - (only_cleans || !HasManyValues() ? segment_bytes_ : 0);
+  return room.may_borrow && only_cleans && for_snapshot > 0
+             ? for_snapshot - segment_bytes_
+             : for_snapshot;
 }
 
 void SegmentedLog::RefillReserve(const Room& room) {
-  if (!is_on_reserve_ || room.give_up) return;
+  if ((!is_on_reserve_ && !has_given_up_) || room.give_up) return;
   const uint64_t full = FullReserve(room);
   while (reserve_.bytes() != full) {
     if (!reserve_.Keep(std::min(full, reserve_.bytes() + segment_bytes_)).ok())
       return;
   }
-  is_on_reserve_ = false;
+  is_on_reserve_ = has_given_up_ = has_used_last_resort_ = false;
 }
 
 absl::Status SegmentedLog::WriteToLast() {
@@ -321,12 +325,22 @@ absl::Status SegmentedLog::WriteToNew(const Room& room) {
   if (room.give_up) return BeginSegment();
   const uint64_t before = reserve_.bytes();
   const uint64_t full = FullReserve(room);
+  // However short the reserve is, deletes get one segment between two snapshots.
+  const bool is_last_resort =
+      room.may_borrow && !has_used_last_resort_ &&
+      first_pending() != Token(0) &&
+      (!HasManyValues() || pending_.size() <= kSmallWriteBytes);
+  const uint64_t least = is_last_resort ? 0 : LeastReserve(room);
   for (uint64_t kept = full;; kept -= segment_bytes_) {
     absl::Status status = reserve_.Keep(kept);
     if (status.ok()) status = BeginSegment();
-    if (status.ok()) is_on_reserve_ = kept < full;
+    if (status.ok()) {
+      is_on_reserve_ = kept < full;
+      has_used_last_resort_ = is_on_reserve_ && (has_used_last_resort_ ||
+                                                 kept < LeastReserve(room));
+    }
     if (!absl::IsResourceExhausted(status)) return status;
-    if (kept > LeastReserve(room)) continue;
+    if (kept > least) continue;
     // Another program would take what was given back in vain.
     if (kept < full) reserve_.Keep(std::min(before, full)).IgnoreError();
     return status;
@@ -363,6 +377,7 @@ absl::Status SegmentedLog::BeginSegment() {
 }
 
 void SegmentedLog::Discard(Token before, Token snapshots_before) {
+  has_used_last_resort_ = false;
   values_.DropRunsBefore(snapshots_before);
   Review(policy_);
   const auto needed = std::lower_bound(

@@ -68,6 +68,9 @@ struct RecoveredLog;
 
 class SegmentedLog final : public ValueLog {
  public:
+  // Of the reserve of a log with many values, beyond the room for a snapshot.
+  static constexpr uint64_t kBorrowedSegments = 3;
+
   // A log, opened, and what it held.
   struct Opened;
 
@@ -256,6 +259,9 @@ class SegmentedLog final : public ValueLog {
   const uint64_t segment_bytes_;
   LogReserve reserve_;
   bool is_on_reserve_ = false;
+  bool has_used_last_resort_ = false;
+  bool has_given_up_ = false;  // Since the reserve was last full.
+  bool has_evicted_ = false;   // Since all values could last be read.
   std::deque<SegmentHeader> segments_;
   std::unique_ptr<File> file_;  // Of the last one.
   uint64_t file_size_;

@@ -574,6 +574,7 @@ void Engine::RestartCatchUpTimer() {
 
 void Engine::CatchUp(Effects& effects) {
   RestartCatchUpTimer();
+  if (node_.wal.journal().IsBackedUp()) return;
   if (transfer_.IsActive()) {
     transfer_.Retry(effects);
     // Its source may be Byzantine, so entries that are still to be had are fetched meanwhile.

@@ -158,6 +158,7 @@ bool NormalCase::AppendOrdered(const Message& message, Effects& effects) {
               .instance = message.instance,
               .payload = message.payload};
   if (entry.IsWrite() && wal_.snapshots().IsMakingRoom()) return false;
+  if (wal_.journal().IsBackedUp()) return false;
   if (node_.ConfigurationEndsAt(last) ||
       !node_.validator.CanFollow(entry, log_.entries().sessions()) ||
       !node_.validator.PassesOnArrival(entry)) {

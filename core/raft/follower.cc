@@ -36,6 +36,7 @@ bool Follower::HandleAppend(NodeId leader, const Message& message,
   // The last free space on a disk is reserved for the snapshot. Other entries
   // than writes are small, and reads may be waiting for them.
   if (entry.IsWrite() && node_.wal.snapshots().IsMakingRoom()) return true;
+  if (node_.wal.journal().IsBackedUp()) return true;
   if (index <= log_.last_index()) log_.Truncate(index - 1);
   log_.Append(std::move(entry), node_.term(), effects);
   log_.NoteLeaderHas(index, append.entry_term);

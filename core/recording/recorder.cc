@@ -112,9 +112,8 @@ Recorder::Progress Recorder::Advance(const Replica& replica) {
   }
   const Store& store = replica.store();
   if (store.HasClearedSince(std::exchange(changed_from_, 0))) DiscardEntries();
-  changes_.ForEachNew(store, [this](const KeyHistory::Change& change) {
-    changed_.emplace(change.key);
-  });
+  changes_.ForEachNew(
+      store, [this](const KeyChange& change) { changed_.emplace(change.key); });
   const bool is_last = AddRun(store);
   AddChanged(store);
   if (!is_last) return Progress::kNone;

@@ -7,8 +7,7 @@
 
 namespace distdb::service {
 
-EventView ViewEvent(const KeyHistory::Change& change, bool prev_kv,
-                    const Store& store) {
+EventView ViewEvent(const KeyChange& change, bool prev_kv, const Store& store) {
   EventView event{.deletes = change.deletes};
   if (change.deletes) {
     event.kv = {change.key, {}, {.mod_revision = change.revision}};
@@ -16,7 +15,7 @@ EventView ViewEvent(const KeyHistory::Change& change, bool prev_kv,
     const Entry entry = *store.entries().Find(change.key);
     event.kv = {change.key, entry.value, LineageOf(entry)};
   } else {
-    const KeyVersionView after = *store.history()->At(change.next).before;
+    const KeyVersionView after = *store.history()->ChangeAt(change.next).before;
     event.kv = {change.key, after.value, after.lineage};
   }
   if (prev_kv && change.before.has_value())
@@ -24,10 +23,10 @@ EventView ViewEvent(const KeyHistory::Change& change, bool prev_kv,
   return event;
 }
 
-WatchEvent CopyEvent(const KeyHistory::Change& change, bool prev_kv,
-                     const Store& store, ValueReader& reader) {
+WatchEvent CopyEvent(const KeyChange& change, bool prev_kv, const Store& store,
+                     ValueReader& reader) {
   if (!change.deletes && change.next != 0)
-    store.history()->At(change.next).CheckValue();
+    store.history()->ChangeAt(change.next).CheckValue();
   const EventView view = ViewEvent(change, prev_kv, store);
   WatchEvent event{.deletes = view.deletes, .kv = etcd::Copy(view.kv, reader)};
   if (view.previous.has_value()) {
@@ -40,8 +39,9 @@ WatchEvent CopyEvent(const KeyHistory::Change& change, bool prev_kv,
 size_t PinnedBytesMax(const KeyHistory& history, Revision written) {
   const uint64_t first = history.FirstOf(written);
   const uint64_t end = history.FirstOf(written + 1);
-  const size_t bytes =
-      first == end ? 0 : history.At(end - 1).offset - history.At(first).offset;
+  const size_t bytes = first == end ? 0
+                                    : history.ChangeAt(end - 1).offset -
+                                          history.ChangeAt(first).offset;
   return KeyHistory::kBytesWanted + bytes;
 }
 

@@ -17,17 +17,15 @@ inline constexpr size_t kChangeStepBytes = 32;
 // More than the numbers and framing of an event, or of a response, on the wire.
 inline constexpr size_t kFramingBytes = 128;
 
-inline bool IsEventOf(const CreateWatch& watch,
-                      const KeyHistory::Change& change) {
+inline bool IsEventOf(const CreateWatch& watch, const KeyChange& change) {
   return !change.IsVoid() && (change.deletes ? watch.deletes : watch.puts) &&
          watch.keys.Contains(change.key);
 }
 
 // Of its values, only the sizes and handles may be used, since their bytes are not verified.
-EventView ViewEvent(const KeyHistory::Change& change, bool prev_kv,
-                    const Store& store);
-WatchEvent CopyEvent(const KeyHistory::Change& change, bool prev_kv,
-                     const Store& store, ValueReader& reader);
+EventView ViewEvent(const KeyChange& change, bool prev_kv, const Store& store);
+WatchEvent CopyEvent(const KeyChange& change, bool prev_kv, const Store& store,
+                     ValueReader& reader);
 
 // How much compacted history a response about the revision `written` may pin. That revision's
 // own changes do not count, so a write of any size can be reported.

@@ -25,7 +25,7 @@ LargeRevision::LargeRevision(Host* host, StreamId stream, CreateWatch watch,
     : host_(*host),
       stream_(stream),
       watch_(std::move(watch)),
-      revision_(host->store().history()->At(first).revision),
+      revision_(host->store().history()->ChangeAt(first).revision),
       header_revision_(host->store().history()->now()),
       pin_(host->store().history()->Pin(revision_, SIZE_MAX,
                                         std::move(last_chance))),
@@ -63,7 +63,7 @@ void LargeRevision::Measure(uint64_t base, size_t slice_bytes) {
   const Store& store = pace_.store();
   for (size_t work = 0; next_ < end_; ++next_, work += kChangeStepBytes) {
     if (work >= slice_bytes) return;
-    const KeyHistory::Change& change = store.history()->At(base + next_);
+    const KeyChange& change = store.history()->ChangeAt(base + next_);
     if (!IsEventOf(watch_, change)) continue;
     bytes_left_ += host_.EventBytes(ViewEvent(change, watch_.prev_kv, store));
     work += change.key.size();
@@ -74,13 +74,13 @@ void LargeRevision::Measure(uint64_t base, size_t slice_bytes) {
 
 absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
   const Store& store = pace_.store();
-  std::vector<KeyHistory::Change> changes;
+  std::vector<KeyChange> changes;
   std::vector<Value> stored;
   size_t bytes = 0;
   uint64_t next = next_;
   for (size_t work = 0; next < end_ && work < slice_bytes;
        ++next, work += kChangeStepBytes) {
-    const KeyHistory::Change& change = store.history()->At(base + next);
+    const KeyChange& change = store.history()->ChangeAt(base + next);
     if (!IsEventOf(watch_, change)) continue;
     const EventView event = ViewEvent(change, watch_.prev_kv, store);
     const size_t event_bytes = host_.EventBytes(event);
@@ -101,7 +101,7 @@ absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
 
   WatchUpdate update{.id = watch_.id};
   ValueReader reader;
-  for (const KeyHistory::Change& change : changes)
+  for (const KeyChange& change : changes)
     update.events.push_back(CopyEvent(change, watch_.prev_kv, store, reader));
   if (!reader.ok()) return reader.status();
   bytes_left_ -= bytes;

@@ -133,7 +133,7 @@ void Locks::Publish() {
   }
   for (uint64_t number = history->FirstOf(first);
        !serves_all && number != history->end(); ++number) {
-    const KeyHistory::Change& change = history->At(number);
+    const KeyChange& change = history->ChangeAt(number);
     const std::string_view key(change.key.data(), change.key.size());
     for (size_t end = key.find('/'); end != std::string_view::npos;
          end = key.find('/', end + 1)) {

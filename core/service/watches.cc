@@ -49,7 +49,7 @@ std::optional<std::vector<uint64_t>> LookUpChanges(const etcd::KeyRange& keys,
                    [&](absl::string_view key, uint64_t last) {
                      if (keys.IsBefore(key)) return false;
                      for (uint64_t number = last; steps > 0;
-                          number = store.history()->At(number).previous) {
+                          number = store.history()->ChangeAt(number).previous) {
                        --steps;
                        if (number < first) return true;
                        numbers.push_back(number);
@@ -73,7 +73,7 @@ size_t WireBytes(const WatchEvent& event) {
 void VisitValues(const CreateWatch& request, absl::Span<const uint64_t> changes,
                  const Store& store, bool with_new, auto visit) {
   for (const uint64_t number : changes) {
-    const KeyHistory::Change& change = store.history()->At(number);
+    const KeyChange& change = store.history()->ChangeAt(number);
     if (request.prev_kv && change.before.has_value())
       visit(change.before->value);
     if (with_new && !change.deletes)
@@ -217,8 +217,8 @@ void Watches::UnsyncWithGrace(Handle handle, Revision next) {
   watches_.at(handle).kept_up = true;
   const Time until = host_.Now() + kGracePeriod;
   const KeyHistory& history = *host_.store().history();
-  const size_t burst_bytes = history.At(history.end() - 1).offset -
-                             history.At(history.FirstOf(next)).offset;
+  const size_t burst_bytes = history.ChangeAt(history.end() - 1).offset -
+                             history.ChangeAt(history.FirstOf(next)).offset;
   graces_[handle] = {history.Pin(next, KeyHistory::kBytesWanted + burst_bytes),
                      until, published_};
   grace_ends_at_ = std::min(grace_ends_at_, until);
@@ -332,7 +332,7 @@ std::optional<Watches::News> Watches::FindNews(Revision first) const {
   for (uint64_t number = history.FirstOf(first); number != history.end();
        ++number) {
     if (++steps > steps_max) return std::nullopt;
-    const KeyHistory::Change& change = history.At(number);
+    const KeyChange& change = history.ChangeAt(number);
     synced_.ForEach(change.key, [&](Handle handle) {
       ++steps;
       const Watch& watch = watches_.at(handle);
@@ -410,7 +410,7 @@ void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
   size_t bytes = kFramingBytes;
   ValueReader reader;
   for (const uint64_t number : changes) {
-    const KeyHistory::Change& change = store.history()->At(number);
+    const KeyChange& change = store.history()->ChangeAt(number);
     WatchEvent event =
         CopyEvent(change, watch.request.prev_kv && change.revision > compacted,
                   store, reader);
@@ -514,7 +514,7 @@ size_t Watches::CatchUp(Handle handle) {
   if (slice.is_large) {
     const uint64_t first = slice.changes.front();
     CreateWatch request = watch.request;
-    request.prev_kv &= history.At(first).revision > compacted;
+    request.prev_kv &= history.ChangeAt(first).revision > compacted;
     large_.emplace(
         watch.stream,
         Large{{&host_, watch.stream, std::move(request), first,
@@ -526,7 +526,7 @@ size_t Watches::CatchUp(Handle handle) {
     SendEvents(watch, slice.changes, compacted);
   }
   if (slice.end != history.end()) {
-    watch.next = history.At(slice.end).revision;
+    watch.next = history.ChangeAt(slice.end).revision;
     watch.passed = slice.end - history.FirstOf(watch.next);
     return slice.work;
   }
@@ -560,7 +560,7 @@ Watches::Slice Watches::NextSlice(Watch& watch) const {
   Revision last = 0;  // Of an event.
   for (size_t i = 0; i < count; ++i, slice.work += kChangeStepBytes) {
     const uint64_t number = own.has_value() ? (*own)[i] : first + i;
-    const KeyHistory::Change& change = history.At(number);
+    const KeyChange& change = history.ChangeAt(number);
     const bool is_event = IsEventOf(watch.request, change);
     const bool is_full =
         slice.work >= Lowered(Knob::kWatchSliceBytes, kSliceBytes);

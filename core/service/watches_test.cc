@@ -105,7 +105,7 @@ TEST_F(WatchesDeathTest, NobodyHearsOfAnOlderValueThatHasRotted) {
   Put("a", "2");
   const KeyHistory& history = *store_.history();
   const_cast<char&>(
-      history.At(history.end() - 1).before->value.inline_bytes()[0]) ^= 1;
+      history.ChangeAt(history.end() - 1).before->value.inline_bytes()[0]) ^= 1;
   // As the value before the second put.
   EXPECT_DEATH((Watch(1, "a", "", now()), Run()), kMemoryHolds);
   // As that of the first one.

@@ -95,19 +95,19 @@ class SnapshotPace {
   void Refused(bool under_way) {
     const size_t least = std::min(log_bytes_max_ / 16, kWorthBytes);
     const size_t worth = std::max(least, last_bytes_ / 4);
-    if (under_way || log_bytes_ + void_bytes_ >= worth) urgent_ = true;
+    // Small keys take more room in a snapshot than in the log.
+    if (under_way || (log_bytes_ + void_bytes_ >= worth && Frees(0)))
+      urgent_ = true;
   }
   bool urgent() const { return urgent_; }
 
   // What the snapshot under way has taken.
   size_t bytes() const { return bytes_; }
-  // What the one under way takes at most in all, or else the next one: what the
-  // last one took, and all that came since.
+  // What the one under way takes at most in all, or else the next one. Without a history this is
+  // an estimate: what the last one took, and all that came since.
   size_t bytes_max() const {
-    const size_t all = last_bytes_ + before_ + log_bytes_;
-    return state_bytes_ == 0
-               ? all
-               : std::min(all, std::max(state_bytes_, begun_state_bytes_));
+    return state_bytes_ == 0 ? last_bytes_ + before_ + log_bytes_
+                             : std::max(state_bytes_, begun_state_bytes_);
   }
 
   // See fields.h.

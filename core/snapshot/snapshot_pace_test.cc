@@ -155,5 +155,14 @@ TEST(SnapshotPaceTest, ALargeIndexIsWrittenThoughItFreesNothing) {
       << "snapshots are at most half of what is written";
 }
 
+TEST(SnapshotPaceTest, OneThatIsLargerThanItsLogHasRoomKeptButIsNotUrgent) {
+  SnapshotPace pace(kLogBytes);
+  pace.Count(RecordOf(RecordKind::kEntry, kLogBytes));
+  pace.NoteState(2 * kLogBytes, /*member_lags=*/false);
+  EXPECT_EQ(pace.bytes_max(), 2 * kLogBytes);
+  pace.Refused(/*under_way=*/false);
+  EXPECT_FALSE(pace.urgent());
+}
+
 }  // namespace
 }  // namespace distdb

@@ -1,10 +1,10 @@
 // ValueRepair: fetches the stored values that this node cannot read from its peers, for as long as
 // any is damaged.
 //
-// A *pass* walks the store, and asks for the damaged values by key, one batch at a time. What a peer
-// lacks or withholds is asked of the next one. A batch grows while answers are quick, and a slow
-// peer loses its turn. After a pass that has repaired nothing, the peers are asked to search their
-// stores, since a value may have another key there, or none here.
+// A *pass* walks the store, and asks for the damaged values by key, one batch at a time. What a
+// peer lacks or withholds is asked of the next one. A batch grows while answers are quick, and a
+// slow peer loses its turn. After a pass that has repaired nothing, the peers are asked to search
+// their stores, since a value may have another key there, or none here.
 //
 // It has no saved state: which values are damaged is known only to the log.
 

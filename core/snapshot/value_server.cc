@@ -72,7 +72,7 @@ void ValueServer::Job::LookUpSome(const Store& store) {
       if (history != nullptr) next_change = history->LastOf(key);
     } else if (history != nullptr && number >= history->first() &&
                number < history->end()) {
-      const KeyHistory::Change change = history->At(number);
+      const KeyChange change = history->ChangeAt(number);
       if (change.before.has_value()) consider(change.before->value);
       next_change = change.previous;
     }

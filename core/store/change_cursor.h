@@ -23,7 +23,7 @@ class ChangeCursor {
     if (history == nullptr) return;
     for (uint64_t number = history->FirstOf(next_); number != history->end();
          ++number) {
-      take(history->At(number));
+      take(history->ChangeAt(number));
     }
     next_ = history->now() + 1;
   }

@@ -28,7 +28,7 @@ bool AppendChanges(Store& store, size_t bytes, std::string& out,
   next = std::max(next, history.first());
   if (!past.head().has_value()) past.SkipCompacted(history);
   for (; next < end && out.size() < bytes; ++next) {
-    AppendChange(out, history.At(next), values);
+    AppendChange(out, history.ChangeAt(next), values);
   }
   return next >= end;
 }

@@ -97,7 +97,7 @@ void AppendRestoreState(std::string& out, const RestoreState& state) {
   AppendU32(out, 0);
 }
 
-void AppendChange(std::string& out, const KeyHistory::Change& change,
+void AppendChange(std::string& out, const KeyChange& change,
                   std::vector<Value>* values) {
   change.CheckValue();
   const bool was_there = change.before.has_value();

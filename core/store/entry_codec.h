@@ -66,7 +66,7 @@ void AppendTime(std::string& out, int64_t time);
 void AppendVoterClocks(std::string& out, const VoterClocks& clocks);
 // Nothing, for a store that has never been restored.
 void AppendRestoreState(std::string& out, const RestoreState& state);
-void AppendChange(std::string& out, const KeyHistory::Change& change,
+void AppendChange(std::string& out, const KeyChange& change,
                   std::vector<Value>* values = nullptr);
 // The revisions the leases without their keys, and the users.
 void AppendRevisions(std::string& out, const KeyHistory& history,

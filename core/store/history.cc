@@ -82,7 +82,7 @@ KeyHistory KeyHistory::CopyFrom(Revision revision) const {
   revision = std::max(revision, intact_);
   KeyHistory copy;
   for (uint64_t number = FirstOf(revision); number != end(); ++number) {
-    const Change change = At(number);
+    const KeyChange change = ChangeAt(number);
     change.CheckValue();
     copy.Restore(change.revision, change.key, change.deletes, change.before);
   }
@@ -110,8 +110,8 @@ uint64_t KeyHistory::Open(absl::string_view key) {
 auto KeyHistory::IsLastOf(absl::string_view key, size_t hash) const {
   return [this, key, hash](const Last& each) {
     // Another key with the same hash is probably corrupted, which At detects.
-    return each.hash == hash &&
-           (changes_.KeyOf(each.number) == key || At(each.number).key == key);
+    return each.hash == hash && (changes_.KeyOf(each.number) == key ||
+                                 ChangeAt(each.number).key == key);
   };
 }
 
@@ -128,7 +128,7 @@ uint64_t KeyHistory::SetLast(absl::string_view key, uint64_t number) {
   return last == nullptr ? 0 : std::exchange(last->number, number);
 }
 
-void KeyHistory::Add(Change change) {
+void KeyHistory::Add(KeyChange change) {
   const uint64_t number = end();
   const bool was_there = change.before.has_value();
   if (const uint64_t last = SetLast(change.key, number); last != 0) {
@@ -213,7 +213,7 @@ void KeyHistory::FreeCompacted(uint64_t before) {
   for (size_t i = 0;
        i < Lowered(Knob::kFreedChanges, kFreedMax) && HasCompacted(); ++i) {
     if (first() >= before) break;
-    const Change change = At(first());
+    const KeyChange change = ChangeAt(first());
     if (change.next == 0) {
       const bool was_last = last_.Erase(
           HashOfKey(change.key),
@@ -235,7 +235,7 @@ void KeyHistory::FreeLongValues(uint64_t first) {
       std::min(end(), next_long_ + 1 + 2 * added / kChangeBytes);
   for (; next_long_ < stop && changes_.RevisionOf(next_long_) < FirstNeeded();
        ++next_long_) {
-    const Change change = At(next_long_);
+    const KeyChange change = ChangeAt(next_long_);
     if (change.before.has_value() &&
         change.before->value.inline_bytes().size() >=
             Lowered(Knob::kLongValueBytes, kLongBytes)) {
@@ -245,17 +245,38 @@ void KeyHistory::FreeLongValues(uint64_t first) {
   }
 }
 
-std::optional<KeyChange> KeyHistory::FirstAfter(absl::string_view key,
-                                                Revision revision) const {
-  std::optional<Change> found;
+std::optional<KeyChange> KeyHistory::ChangeAfter(absl::string_view key,
+                                                 Revision revision) const {
+  std::optional<KeyChange> found;
   for (uint64_t number = LastOf(key); number != 0 && number >= first();) {
-    const Change change = At(number);
+    const KeyChange change = ChangeAt(number);
     DISTDB_CHECK(change.key == key, kMemoryHolds);
     if (change.revision <= revision) break;
     found = change;
     number = change.previous;
   }
   return found;
+}
+
+const KeyHistory::Change& KeyHistory::Unpack(const KeyChange& change) const {
+  unpacked_.erase(unpacked_.begin(),
+                  unpacked_.lower_bound(ChangeAt(first()).offset));
+  Change& copy = unpacked_[change.offset];
+  static_cast<KeyChange&>(copy) = change;
+  copy.key.assign(change.key.data(), change.key.size());
+  if (!change.before.has_value()) {
+    copy.before.reset();
+  } else if (!copy.before.has_value() ||
+             KeyVersionView(*copy.before) != *change.before) {
+    copy.before = Version{change.before->value, change.before->lineage};
+  }
+  return copy;
+}
+
+const KeyHistory::Change* KeyHistory::FirstAfter(absl::string_view key,
+                                                 Revision revision) const {
+  const std::optional<KeyChange> change = ChangeAfter(key, revision);
+  return change.has_value() ? &Unpack(*change) : nullptr;
 }
 
 uint64_t KeyHistory::FirstOf(Revision revision) const {
@@ -280,7 +301,7 @@ void KeyHistory::Fields(FieldWriter& writer) const {
   writer(now_, compacted_, is_open_, first(), next_long_,
          static_cast<uint32_t>(end() - first()));
   for (uint64_t number = first(); number != end(); ++number) {
-    const Change change = At(number);
+    const KeyChange change = ChangeAt(number);
     std::optional<Version> before;
     if (change.before.has_value())
       before = {change.before->value, change.before->lineage};
@@ -318,7 +339,9 @@ void KeyHistory::Fields(FieldReader& reader) {
 
 size_t KeyHistory::SnapshotBytes() const {
   const uint64_t first = FirstOf(compacted_);
-  return first == end() ? 0 : end_snapshot_offset_ - At(first).snapshot_offset;
+  return first == end()
+             ? 0
+             : end_snapshot_offset_ - ChangeAt(first).snapshot_offset;
 }
 
 size_t KeyHistory::MemoryBytes() const {
@@ -338,7 +361,7 @@ Revision KeyHistory::FirstNeeded() const {
 
 uint64_t KeyHistory::OffsetOf(Revision revision) const {
   const uint64_t number = FirstOf(revision);
-  return number == end() ? end_offset_ : At(number).offset;
+  return number == end() ? end_offset_ : ChangeAt(number).offset;
 }
 
 Revision KeyHistory::FirstWithin(size_t bytes) const {

@@ -63,8 +63,6 @@ class KeyHistory {
     friend bool operator==(const Version&, const Version&) = default;
   };
 
-  using Change = KeyChange;
-
   // What a change counts as in bytes(), beside its texts. All replicas must agree on it.
   static constexpr size_t kChangeBytes = 256;
 
@@ -196,13 +194,13 @@ class KeyHistory {
                       std::optional<absl::string_view> end) const;
 
   // The change by which `key` stopped to be what it was at `revision`. Not set: it is so still.
-  std::optional<Change> FirstAfter(absl::string_view key,
-                                   Revision revision) const;
+  std::optional<KeyChange> ChangeAfter(absl::string_view key,
+                                       Revision revision) const;
 
   // Changes have numbers, ascending. Those from `first` to before `end` are here.
   uint64_t first() const { return changes_.first(); }
   uint64_t end() const { return changes_.end(); }
-  Change At(uint64_t number) const { return changes_.At(number); }
+  KeyChange ChangeAt(uint64_t number) const { return changes_.At(number); }
   // The first of that revision or a later one.
   uint64_t FirstOf(Revision revision) const;
 
@@ -211,6 +209,27 @@ class KeyHistory {
   void Prefetch(absl::string_view key) const { last_.Prefetch(HashOfKey(key)); }
   // The keys whose last change deletes them. The store has the other changed keys in order.
   const absl::btree_set<std::string>& deleted() const { return deleted_; }
+
+  // The released form of ChangeAt and ChangeAfter, for programs of other workspaces. The history
+  // keeps an unpacked copy of each result while it has that change.
+  struct Change : KeyChange {
+    std::string key;
+    std::optional<Version> before;
+
+    Change* operator&() { return this; }  // NOLINT(google-runtime-operator)
+    const Change* operator&() const {
+      return this;
+    }  // NOLINT(google-runtime-operator)
+    friend bool operator==(const Change& a, const Change& b) {
+      return a.revision == b.revision && a.key == b.key &&
+             a.deletes == b.deletes && a.before == b.before;
+    }
+  };
+  [[deprecated("use ChangeAt")]] const Change& At(uint64_t number) const {
+    return Unpack(ChangeAt(number));
+  }
+  [[deprecated("use ChangeAfter")]] const Change* FirstAfter(
+      absl::string_view key, Revision revision) const;
 
   // From a snapshot: first all changes in their order.
   void Restore(Revision revision, absl::string_view key, bool deletes,
@@ -254,7 +273,8 @@ class KeyHistory {
   // Makes `number` the key's last change. Returns the one before; 0: there is none.
   uint64_t SetLast(absl::string_view key, uint64_t number);
   // Sets its offsets, and its previous change if that is in memory.
-  void Add(Change change);
+  void Add(KeyChange change);
+  const Change& Unpack(const KeyChange& change) const;
   uint64_t OffsetOf(Revision revision) const;
   Revision FirstNeeded() const;
   void NoteGrowth(uint64_t number, int delta);
@@ -283,6 +303,7 @@ class KeyHistory {
   int64_t entry_time_ = 0;
   int64_t timed_since_ = INT64_MAX;
   mutable std::shared_ptr<std::multimap<Revision, Reader>> pins_;
+  mutable std::map<uint64_t, Change> unpacked_;  // By offset.
   std::deque<Mark> marks_;  // One a minute, where something has changed.
 };
 

@@ -57,7 +57,7 @@ TEST(KeyHistoryTest, FindsTheLastChangeOfEachKeyAsAScanOfAllChangesDoes) {
     Changes expected;
     for (uint64_t number = history.FirstOf(revision + 1);
          number != history.end(); ++number)
-      expected[std::string(history.At(number).key)] = number;
+      expected[std::string(history.ChangeAt(number).key)] = number;
     Changes found;
     std::string previous;
     VisitLastChanges(

@@ -54,8 +54,9 @@ void VisitLastChanges(const Store& store, absl::string_view start,
   const KeyHistory& history = *store.history();
   VisitKeysSince(store, start, revision, [&](const KeySince& each) {
     const uint64_t last = each.is_unchanged ? 0 : history.LastOf(each.key);
-    return visit(each.key,
-                 last != 0 && history.At(last).revision > revision ? last : 0);
+    return visit(
+        each.key,
+        last != 0 && history.ChangeAt(last).revision > revision ? last : 0);
   });
 }
 

@@ -33,7 +33,7 @@ bool ValueWalk::NextWithKeys(const Store& store, Visit visit) {
     return !next_key_.has_value();
   next_change_ = std::max(next_change_, history->FirstOf(history->compacted()));
   for (; next_change_ < history->end() && left > 0; ++next_change_, --left) {
-    const auto& change = history->At(next_change_);
+    const auto& change = history->ChangeAt(next_change_);
     if (!change.before.has_value()) continue;
     const ValueView value = change.before->value;
     if (value.is_stored())

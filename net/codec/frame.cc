@@ -50,7 +50,7 @@ void Fill(const Ping& from, wire::Ping& to) {
   if (vitals.memory_max != 0) to.set_memory_max(vitals.memory_max);
   if (vitals.memory_used != 0) to.set_memory_used(vitals.memory_used);
   if (!vitals.http_url.empty()) to.set_http_url(vitals.http_url);
-  if (vitals.value_bytes.has_value()) to.set_value_bytes(*vitals.value_bytes);
+  if (vitals.data_bytes.has_value()) to.set_data_bytes(*vitals.data_bytes);
   for (const StateMark& state : vitals.states) {
     to.add_states(state.position);
     to.add_states(state.checksum);
@@ -78,9 +78,9 @@ Ping ReadPing(const wire::Ping& from) {
                      .memory_used = from.memory_used(),
                      .http_url = from.http_url().substr(0, kUrlBytesMax),
                      .states = ReadStates(from),
-                     .value_bytes = from.has_value_bytes()
-                                        ? std::optional(from.value_bytes())
-                                        : std::nullopt}};
+                     .data_bytes = from.has_data_bytes()
+                                       ? std::optional(from.data_bytes())
+                                       : std::nullopt}};
 }
 
 void Fill(const Handshake& from, wire::Handshake& to) {

@@ -33,8 +33,8 @@ struct Vitals {
   uint64_t memory_used = 0;
   std::string http_url;           // Where the node answers etcd's clients.
   std::vector<StateMark> states;  // See core/state_marks.h.
-  // The size of its stored values. Not set unless it can read all of them.
-  std::optional<uint64_t> value_bytes;
+  // The disk space that its data needs. Set in raft and ordered, if it can read all its values.
+  std::optional<uint64_t> data_bytes;
 
   friend bool operator==(const Vitals&, const Vitals&) = default;
 };

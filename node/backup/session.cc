@@ -37,7 +37,7 @@ void BackupSession::AppendLive(absl::string_view key, const Entry& entry,
 
 void BackupSession::OnDelivered(const Delivery& delivery) {
   const bool notes = started_ && !overrun_ && !flushed_;
-  changes_.ForEachNew(*store_, [&](const KeyHistory::Change& change) {
+  changes_.ForEachNew(*store_, [&](const KeyChange& change) {
     if (notes) NoteChange(change.key);
   });
   if (!notes) return;

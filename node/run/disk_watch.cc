@@ -88,8 +88,12 @@ void DiskWatch::OnLooked() {
   free_bytes_ = found_;
   constexpr uint64_t kSpareSegments = 16;
   const SegmentedLog& log = driver_.log();
-  const uint64_t spare = std::min(kSpareSegments * log.segment_bytes(),
-                                  log.values().usage().retired_bytes);
+  // Some of the spare segments are in the reserve.
+  const uint64_t spare =
+      std::min(kSpareSegments * log.segment_bytes(),
+               log.values().usage().retired_bytes) -
+      (holds_values() ? SegmentedLog::kBorrowedSegments * log.segment_bytes()
+                      : 0);
   const uint64_t needed = spare + driver_.replica().SnapshotBytesMax() +
                           driver_.replica().config().snapshot_log_bytes;
   const bool is_nearly_full = free_bytes_.has_value() && *free_bytes_ < needed;

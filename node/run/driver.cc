@@ -115,9 +115,16 @@ void Driver::AnswerWhoWaits() {
   AnswerAll();
 }
 
+uint64_t Driver::StoreBytes() const {
+  const Store& store = replica_->store();
+  return store.snapshot_bytes() +
+         (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
+}
+
 SegmentedLog::Room Driver::RoomForSnapshots() const {
+  const uint64_t by_log = replica_->SnapshotBytesMax();
   // With few values, the first refusal makes the replica write a snapshot if that frees space.
-  return {.snapshot_bytes = replica_->SnapshotBytesMax(),
+  return {.snapshot_bytes = by_log == 0 ? 0 : std::max(by_log, StoreBytes()),
           .give_up = replica_->IsMakingRoom(),
           .may_borrow = log_->HasManyValues() || disk_full_};
 }

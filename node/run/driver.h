@@ -134,6 +134,12 @@ class Driver {
   uint64_t BytesSinceSnapshot() const {
     return log_->position() - snapshot_position_;
   }
+  // About what the store takes in a snapshot.
+  uint64_t StoreBytes() const;
+  // The node will start over without its log, as after Effects::differs.
+  void AbandonLog(const std::string& why) {
+    disk_status_.Update(absl::AbortedError(why));
+  }
   void RefillReserve() { log_->RefillReserve(RoomForSnapshots()); }
 
   // The sync that was begun last has ended.
@@ -231,7 +237,7 @@ class Driver {
   Token snapshot_begin_;  // Of the last snapshot begun since the start;
   bool has_end_ = false;  // and whether it is written to its end.
   Time snapshot_at_;
-  uint64_t snapshot_position_ = 0;
+  uint64_t snapshot_position_ = log_->position();
   bool has_snapshot_pending_ = false;
   HeldBack<Envelope> held_;
   std::deque<Reply> replies_;

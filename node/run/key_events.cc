@@ -71,7 +71,7 @@ bool HasEtcd(const BatchView& batch) {
   return false;
 }
 
-KeyEvent EventOf(const KeyHistory::Change& change, const Store& store) {
+KeyEvent EventOf(const KeyChange& change, const Store& store) {
   return store.entries().Peek(change.key) == nullptr ? KeyEvent::kDeleted
                                                      : KeyEvent::kSet;
 }
@@ -113,11 +113,11 @@ void KeyEvents::FinishStep(const Store& store, Publish tell) {
   if (count > kSliceChanges) {
     const KeyHistory& history = *store.history();
     const uint64_t first = history.end() - count;
-    backlog_.push_back(
-        {first, history.end(),
-         history.Pin(history.At(first).revision, /*bytes_max=*/SIZE_MAX)});
+    backlog_.push_back({first, history.end(),
+                        history.Pin(history.ChangeAt(first).revision,
+                                    /*bytes_max=*/SIZE_MAX)});
   } else if (count > 0) {
-    changes_.ForEachNew(store, [&](const KeyHistory::Change& change) {
+    changes_.ForEachNew(store, [&](const KeyChange& change) {
       const KeyEvent event = EventOf(change, store);
       if (told_.emplace(change.key, event).second) tell(change.key, event);
     });
@@ -136,7 +136,7 @@ bool KeyEvents::TellBacklog(const Store& store, Publish tell) {
   }
   const uint64_t end = std::min(burst.end, burst.next + kSliceChanges);
   for (; burst.next < end; ++burst.next) {
-    const KeyHistory::Change& change = history->At(burst.next);
+    const KeyChange& change = history->ChangeAt(burst.next);
     tell(change.key, EventOf(change, store));
   }
   if (burst.next == burst.end) backlog_.pop_front();

@@ -215,11 +215,6 @@ void LocalReplica::Hear(NodeId peer, const std::string& key,
 }
 
 Vitals LocalReplica::OwnVitals() const {
-  const SegmentedLog& log = driver().log();
-  std::optional<uint64_t> value_bytes;
-  if (replica().EntryFormat() >= kEntryFormat4 && !log.HasDamaged() &&
-      !replica().IsApplying())
-    value_bytes = log.values().usage().live_bytes;
   return {.disk_is_full = driver().disk_is_full(),
           .disk_hangs = disk().hangs(),
           .disk_is_nearly_full = disk().is_nearly_full(),
@@ -229,7 +224,7 @@ Vitals LocalReplica::OwnVitals() const {
           .memory_max = memory().max(),
           .memory_used = memory().used(),
           .states = replica().Marks(),
-          .value_bytes = value_bytes};
+          .data_bytes = reclaimer().IntactDataBytes()};
 }
 
 }  // namespace distdb

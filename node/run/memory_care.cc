@@ -19,6 +19,9 @@ namespace {
 
 constexpr Duration kLookEvery = kSecond;
 constexpr size_t kPinsMax = 16;
+constexpr uint64_t kShedPercent = 60;
+// So long the entries that are about to be dropped do not count as used.
+constexpr Duration kShedTime = 30 * kSecond;
 // Once there was a warning, the next one comes only after it has been as little.
 constexpr uint64_t kEnoughPercent = kMemoryScarcePercent - 10;
 
@@ -73,31 +76,32 @@ bool MemoryCare::Pin(Revision revision) {
   return true;
 }
 
-bool MemoryCare::ShedRetained() {
-  // Early enough to be done before writes are refused, or the history is compacted.
-  constexpr uint64_t kShedPercent = 60;
+void MemoryCare::ShedRetained() {
   const Replica& replica = driver_->replica();
-  const bool has_log_order =
-      (RowOf(replica.config().mode).commands & kMayTransact) != 0;
   const Time now = loop_->now();
-  if (used() <=
-          max() / 100 * (has_log_order ? kShedPercent : kMemoryScarcePercent) ||
-      replica.Memory().retained_payloads <= max() / 4) {
-    sheds_since_ = kNever;
-    return false;
-  }
-  if (now >= shed_at_) {
-    shed_at_ = now + kLookEvery;
-    driver_->RequestSnapshot(/*is_short=*/true, "memory is scarce");
-  }
-  sheds_since_ = std::min(sheds_since_, now);
-  return now < sheds_since_ + 2 * kSettles;
+  const uint64_t retained = replica.Memory().retained_payloads;
+  const uint64_t percent =
+      MemoryOf{.used = heap_.bytes(), .max = max()}.percent();
+  // A member without a working disk may lag for long, and must not stop the writes of all.
+  const bool sheds =
+      !stalled_.empty() && percent >= kShedPercent && retained > max() / 16 &&
+      (RowOf(replica.config().mode).commands & kMayTransact) != 0;
+  sheds_since_ = sheds && retained >= shed_bytes_ / 2
+                     ? std::min(sheds_since_, now)
+                     : kNever;
+  shed_bytes_ =
+      sheds && now < std::min(sheds_since_, now) + kShedTime ? retained : 0;
+  if (now < shed_at_ ||
+      (!sheds && (percent < kMemoryScarcePercent || retained <= max() / 4)))
+    return;
+  shed_at_ = now + kLookEvery;
+  driver_->RequestSnapshot(sheds, "memory is scarce");
 }
 
 void MemoryCare::Turn() {
   if (loop_->now() < relief_at_ || driver_->replica().IsApplying()) return;
   relief_at_ = loop_->now() + 10 * kMillisecond;
-  const bool sheds = ShedRetained();
+  ShedRetained();
   const KeyHistory* const history = driver_->replica().store().history();
   if (history == nullptr) return;
   const bool is_short = !pins_.empty() && IsShort();
@@ -123,7 +127,7 @@ void MemoryCare::Turn() {
   if (!may_compact && replica.EntryFormat() < kEntryFormat4) return;
   std::optional<etcd::Request> request;
   // What the last compaction has left may be enough, once it is freed.
-  if (history->first() == history->FirstOf(history->compacted()) && !sheds)
+  if (history->first() == history->FirstOf(history->compacted()))
     request = gate_.Relief(used(), replica.EntryFormat() < kEntryFormat4);
   if (request.has_value()) {
     narrator_->Info(

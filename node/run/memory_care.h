@@ -51,8 +51,14 @@ class MemoryCare {
   }
   void HearDisk(NodeId peer, const std::string& key, const Vitals& vitals) {
     gate_.HearDisk(peer, key, vitals.disk_is_nearly_full);
+    stalled_ = vitals.disk_is_full || vitals.disk_hangs
+                   ? stalled_.With(peer)
+                   : stalled_.Without(peer);
   }
-  void Forget(NodeId peer) { gate_.Forget(peer); }
+  void Forget(NodeId peer) {
+    gate_.Forget(peer);
+    stalled_.Erase(peer);
+  }
   // `disk_bytes`: of the log and the free space.
   void NoteDisk(MemoryGate::Disk disk, uint64_t disk_bytes) {
     disk_bytes_ = disk_bytes;
@@ -81,7 +87,9 @@ class MemoryCare {
     gate_.NoteAnswered(reply.client, reply.request);
   }
 
-  uint64_t used() const { return heap_.bytes(); }
+  uint64_t used() const {
+    return heap_.bytes() - std::min<uint64_t>(heap_.bytes(), shed_bytes_);
+  }
   uint64_t max() const { return gate_.max(); }
   void SetMax(uint64_t max) { gate_.SetMax(max); }
   MemoryOf Tightest() const { return gate_.Tightest(used()); }
@@ -92,9 +100,8 @@ class MemoryCare {
     Time until;
   };
 
-  // Asks for a snapshot if much of a scarce memory holds entries for lagging members. Returns
-  // whether that may soon end the shortage.
-  bool ShedRetained();
+  // Asks for a snapshot if much of a scarce memory holds entries for lagging members.
+  void ShedRetained();
   // Every second.
   void Look();
 
@@ -106,7 +113,9 @@ class MemoryCare {
   std::map<Revision, TimedPin> pins_;
   TimerId timer_;
   Time shed_at_;
+  NodeSet stalled_;  // The peers whose disks are full or hang.
   Time sheds_since_ = kNever;
+  uint64_t shed_bytes_ = 0;
   Revision forced_ = 0;  // As it was logged.
   Time log_forced_at_;
   uint64_t disk_bytes_ = 0;

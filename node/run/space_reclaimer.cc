@@ -16,8 +16,9 @@ namespace {
 
 constexpr Duration kSnapshotPauseMin = 2 * kSecond;
 constexpr Duration kSnapshotPauseMax = 600 * kSecond;
-// Longer than the first pause, so that a snapshot gets its chance.
-constexpr int kStuckSecondsMax = 4;
+// No shorter than the first pause, so that a snapshot gets its chance.
+constexpr int kSecondsBeforeEviction = 3;
+constexpr int kSecondsBeforeAbandoning = 30;
 constexpr Duration kReportLifetime = 3 * kSecond;
 
 uint64_t AppliedIndexOf(const std::vector<StateMark>& marks) {
@@ -27,11 +28,11 @@ uint64_t AppliedIndexOf(const std::vector<StateMark>& marks) {
 }  // namespace
 
 void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
-  if (!vitals.value_bytes.has_value() || vitals.disk_is_full ||
+  if (!vitals.data_bytes.has_value() || vitals.disk_is_full ||
       vitals.disk_hangs) {
     reports_.erase(peer);
   } else {
-    reports_[peer] = {now, AppliedIndexOf(vitals.states), *vitals.value_bytes};
+    reports_[peer] = {now, AppliedIndexOf(vitals.states), *vitals.data_bytes};
   }
 }
 
@@ -40,10 +41,10 @@ void SpaceReclaimer::Turn(Time now) {
   due_at_ = now + kSecond;
   if (driver_.replica().IsApplying()) return;
   SegmentedLog& log = driver_.log();
-  const Store& store = driver_.replica().store();
-  const uint64_t snapshot_bytes =
-      store.snapshot_bytes() +
-      (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
+  const uint64_t snapshot_bytes = driver_.StoreBytes();
+  if (std::exchange(snapshot_at_, driver_.snapshot_at()) !=
+      driver_.snapshot_at())
+    stored_bytes_ = snapshot_bytes;
   log.Review(
       {.snapshot_bytes = snapshot_bytes,
        .is_short_of_room = IsShort(),
@@ -55,16 +56,16 @@ void SpaceReclaimer::Turn(Time now) {
   } else {
     pause_ = kSnapshotPauseMin;
   }
-  const bool is_stuck =
-      std::exchange(position_, log.position()) == log.position() &&
-      driver_.disk_is_full();
-  stuck_seconds_ = is_stuck ? stuck_seconds_ + 1 : 0;
-  if (stuck_seconds_ >= kStuckSecondsMax && MayEvict(now)) Evict();
+  MakeRoomToCatchUp(now);
 }
 
 bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
   const SegmentedLog& log = driver_.log();
   const Replica& replica = driver_.replica();
+  // One that does not fit would only use up the reserve.
+  if (IsShort() &&
+      snapshot_bytes > log.reserve_bytes() + disk_.free_bytes().value_or(0))
+    return false;
   if (log.values().WantsSnapshot()) return true;
   const ValueSegments::Usage& usage = log.values().usage();
   const uint64_t segment = log.segment_bytes();
@@ -72,9 +73,11 @@ bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
   const uint64_t recent = log.bytes() - usage.retired_bytes;
   const uint64_t needed =
       snapshot_bytes + segment + 2 * replica.TransferBytes();
-  if (log.is_on_reserve() || (driver_.disk_is_full() && log.has_values())) {
+  if (log.is_on_reserve() || driver_.disk_is_full()) {
+    // What the log has taken since the last one is freed, except for what the store has kept.
     return usage.freeable_bytes > 0 || recent > needed + snapshot_bytes / 4 ||
-           driver_.BytesSinceSnapshot() > segment / 2;
+           driver_.BytesSinceSnapshot() + stored_bytes_ >
+               snapshot_bytes + segment / 2;
   }
   if (IsShort() && log.has_values()) return recent > 2 * needed;
   const uint64_t usual =
@@ -96,37 +99,70 @@ void SpaceReclaimer::RequestSnapshot(Time now, uint64_t snapshot_bytes) {
   driver_.RequestSnapshot(IsShort(), "a snapshot would free disk space");
 }
 
-bool SpaceReclaimer::MayEvict(Time now) const {
+uint64_t SpaceReclaimer::DataBytes() const {
+  return driver_.log().values().usage().live_bytes + driver_.StoreBytes();
+}
+
+std::optional<uint64_t> SpaceReclaimer::IntactDataBytes() const {
+  const Replica& replica = driver_.replica();
+  // The log counts its values in the first Turn.
+  if (!snapshot_at_.has_value() || driver_.log().HasDamaged() ||
+      replica.IsApplying() ||
+      (RowOf(replica.config().mode).commands & kMayTransact) == 0)
+    return std::nullopt;
+  return DataBytes();
+}
+
+NodeSet SpaceReclaimer::Sources(Time now) const {
   const Replica& replica = driver_.replica();
   const SegmentedLog& log = driver_.log();
-  const uint64_t room = std::min(log.values().usage().live_bytes, log.bytes());
+  const uint64_t room =
+      std::min(DataBytes(), log.bytes() + log.reserve_bytes() +
+                                disk_.free_bytes().value_or(0));
   const uint64_t fitting =
       room - std::min(room, std::max(room / 8, log.segment_bytes()));
   const uint64_t applied = AppliedIndexOf(replica.Marks());
-  const NodeSet voters = replica.Voters();
-  const NodeSet sources = voters.Where([&](NodeId voter) {
+  return replica.Voters().Where([&](NodeId voter) {
     const auto found = reports_.find(voter);
     return found != reports_.end() &&
            now < found->second.at + kReportLifetime &&
            found->second.applied_index > applied &&
-           found->second.value_bytes < fitting &&
+           found->second.data_bytes < fitting &&
            replica.replicator().Counts(voter);
   });
-  return sources.size() >=
-         RowOf(replica.config().mode).nodes_needed(voters.size());
 }
 
-void SpaceReclaimer::Evict() {
+void SpaceReclaimer::MakeRoomToCatchUp(Time now) {
+  const Replica& replica = driver_.replica();
   SegmentedLog& log = driver_.log();
-  stuck_seconds_ = 0;
-  const size_t files = log.Evict(std::max(
-      log.values().usage().retired_bytes / 4, 4 * log.segment_bytes()));
-  if (files == 0) return;
-  narrator_.Info(
-      "disk",
-      absl::StrCat("the other nodes hold less data by now, so this node "
-                   "removes old files of values to catch up: ",
-                   files, ". It will fetch the values that are still in use"));
+  if (std::exchange(position_, log.position()) != log.position() ||
+      !driver_.disk_is_full()) {
+    stuck_seconds_ = 0;
+    return;
+  }
+  const NodeSet sources = Sources(now);
+  if (sources.size() <
+          RowOf(replica.config().mode).nodes_needed(replica.Voters().size()) ||
+      ++stuck_seconds_ < kSecondsBeforeEviction)
+    return;
+  const uint64_t bytes =
+      std::max(log.values().usage().retired_bytes / 2, 4 * log.segment_bytes());
+  if (const size_t files = log.Evict(bytes); files > 0) {
+    stuck_seconds_ = 0;
+    narrator_.Info(
+        "disk",
+        absl::StrCat(
+            "the other nodes hold less data by now, so this node removes ",
+            files,
+            " of its old files to catch up; it will fetch the values that are "
+            "still in use"));
+  } else if (stuck_seconds_ >= kSecondsBeforeAbandoning &&
+             sources == replica.Voters().Without(replica.config().self)) {
+    driver_.AbandonLog(
+        "the disk has no room to catch up, but all other voters hold less data "
+        "by now: this node "
+        "deletes its log, and recovers by state transfer");
+  }
 }
 
 }  // namespace distdb

@@ -6,6 +6,7 @@
 // A node whose disk is full cannot apply the deletes that the others have committed since. If a
 // quorum of other voters is ahead of it, is healthy, and holds clearly less data, it *evicts* old
 // segments of values. It keeps its votes and log entries, and fetches again what is still in use.
+// If that does not help either, and all other voters are such, it recovers as after a lost disk.
 //
 // Not thread-safe.
 
@@ -15,7 +16,9 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 
+#include "core/node_set.h"
 #include "core/types.h"
 #include "net/codec/vitals.h"
 #include "node/run/disk_watch.h"
@@ -36,13 +39,15 @@ class SpaceReclaimer {
   // The peer may no longer need an older snapshot.
   void OnPeerUp() { pause_ = std::min(pause_, kSecond); }
   void Hear(Time now, NodeId peer, const Vitals& vitals);
+  // For Vitals::data_bytes.
+  std::optional<uint64_t> IntactDataBytes() const;
 
  private:
   // Of a peer whose disk takes writes, and has no damaged value.
   struct Report {
     Time at;
     uint64_t applied_index = 0;
-    uint64_t value_bytes = 0;
+    uint64_t data_bytes = 0;
   };
 
   bool IsShort() const {
@@ -50,8 +55,10 @@ class SpaceReclaimer {
   }
   bool WantsSnapshot(uint64_t snapshot_bytes) const;
   void RequestSnapshot(Time now, uint64_t snapshot_bytes);
-  bool MayEvict(Time now) const;
-  void Evict();
+  uint64_t DataBytes() const;
+  // The voters from which this node could get data that fits on its disk.
+  NodeSet Sources(Time now) const;
+  void MakeRoomToCatchUp(Time now);
 
   const DiskWatch& disk_;
   Driver& driver_;
@@ -65,7 +72,10 @@ class SpaceReclaimer {
   uint64_t snapshot_bytes_ = 0;  // as is this.
   std::map<NodeId, Report> reports_;
   uint64_t position_ = 0;  // Of the log, a second ago.
-  int stuck_seconds_ = 0;
+  int stuck_seconds_ = 0;  // While there were sources.
+  // The last snapshot that it has noticed, and the size of the store then.
+  std::optional<Time> snapshot_at_;
+  uint64_t stored_bytes_ = 0;
 };
 
 }  // namespace distdb

@@ -34,10 +34,10 @@ std::string Tell(const Known& known) {
 }
 
 // What the change has left, as who watches is told it.
-Known After(const KeyHistory::Change& change, const Store& store) {
+Known After(const KeyChange& change, const Store& store) {
   if (change.deletes) return std::nullopt;
   if (change.next != 0) {
-    const auto after = store.history()->At(change.next).before;
+    const auto after = store.history()->ChangeAt(change.next).before;
     if (!after.has_value()) return std::nullopt;
     return KeyHistory::Version{after->value, after->lineage};
   }
@@ -78,8 +78,8 @@ std::string CompareEvents(const Store& store,
   const KeyHistory& history = *store.history();
   uint64_t number = history.FirstOf(revision);
   for (const PlainRevisions::Event& event : events) {
-    std::optional<KeyHistory::Change> change;
-    if (number < history.end()) change = history.At(number);
+    std::optional<KeyChange> change;
+    if (number < history.end()) change = history.ChangeAt(number);
     const bool is_same = change.has_value() && change->revision == revision &&
                          change->key == event.key &&
                          change->deletes == !event.after.has_value() &&
@@ -94,7 +94,7 @@ std::string CompareEvents(const Store& store,
   }
   if (number == history.FirstOf(revision + 1)) return "";
   return absl::StrCat("reports a change of \"",
-                      absl::CHexEscape(history.At(number).key),
+                      absl::CHexEscape(history.ChangeAt(number).key),
                       "\" at revision ", revision, ", which had none");
 }
 

@@ -36,6 +36,21 @@ std::vector<uint64_t> FramesIn(absl::string_view file) {
   return frames;
 }
 
+// Moves a bit in a record of values to its frame's header. ValueDamage strikes the values.
+uint64_t OutsideValues(absl::string_view file, uint64_t bit) {
+  if (bit < kSegmentHeaderBytes * 8) return bit;
+  uint64_t at = 0;
+  for (uint64_t next = kSegmentHeaderBytes; next * 8 <= bit;) {
+    at = next;
+    next += kLogFrameHeaderBytes + LoadLittleEndian<uint32_t>(file.data() + at);
+  }
+  const auto kind =
+      static_cast<RecordKind>(file[at + kLogFrameHeaderBytes] & 0x7f);
+  return kind == RecordKind::kCopies || kind == RecordKind::kValues
+             ? at * 8 + bit % (kLogFrameHeaderBytes * 8)
+             : bit;
+}
+
 void FlipBit(std::string& bytes, uint64_t bit) {
   char& byte = bytes[bit / 8];
   byte = static_cast<char>(byte ^ (1 << (bit % 8)));
@@ -306,9 +321,9 @@ bool ByteLog::Strike(Damage damage, DrawBelow draw) {
   uint64_t bit = draw((total + 2 * kSlotBytes) * 8);
   for (size_t i = 0; i < segments.size(); ++i) {
     if (bit < used[i] * 8) {
-      FlipBit(segments[i]->memory, bit);
+      FlipBit(segments[i]->memory, OutsideValues(segments[i]->memory, bit));
       segments[i]->disk = segments[i]->memory;
-      return true;
+      return bit >= kSegmentHeaderBytes * 8;  // A header is corrected.
     }
     bit -= used[i] * 8;
   }
