@@ -40,7 +40,7 @@ inline bool HaveSameHistory(const Store& a, const Store& b) {
   uint64_t in_b = of_b->FirstOf(of_b->compacted());
   if (of_a->end() - in_a != of_b->end() - in_b) return false;
   for (; in_a != of_a->end(); ++in_a, ++in_b) {
-    if (!(of_a->At(in_a) == of_b->At(in_b))) return false;
+    if (!(of_a->ChangeAt(in_a) == of_b->ChangeAt(in_b))) return false;
   }
   return true;
 }
