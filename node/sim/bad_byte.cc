@@ -128,6 +128,7 @@ class BadByteCheck {
         part.start != FilePart::Start::kSucceeds && AdvisesToMoveLog(process),
         absl::StrCat("a node exits after a bad byte in ", kind, ": ",
                      LastLineOf(process)));
+    host_.Sleep(kMicrosecond);  // A violation ends the run here.
     if (is_lone_) return;
     story_.Tell("operator", "removes the log of " + node_.name());
     RemoveLog(node_);

@@ -1,8 +1,8 @@
 // One bad byte in a stopped node's data directory costs only what it has damaged.
 //
-// The node may refuse to start only if the byte is in the header or a frame of a segment that is
-// not retired. It must refuse if that frame is a vote or a log entry after the last snapshot. A
-// lone node that starts serves every intact value. A node with peers ends up serving all values.
+// The node may refuse to start only if the byte is in a frame of a segment that is not retired. It
+// must refuse if that frame is a vote or a log entry after the last snapshot. A lone node that
+// starts serves every intact value. A node with peers ends up serving all values.
 
 #ifndef DISTDB_NODE_SIM_BAD_BYTE_H_
 #define DISTDB_NODE_SIM_BAD_BYTE_H_

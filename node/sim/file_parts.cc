@@ -36,7 +36,7 @@ void AddSegment(const std::string& path, uint64_t first_live,
   const std::string where =
       is_retired ? " of a retired segment" : " of a live segment";
   const FilePart::Start start = is_retired ? kSucceeds : kMayFail;
-  parts["the header" + where].push_back({path, 0, kSegmentHeaderBytes, start});
+  parts["the header" + where].push_back({path, 0, kSegmentHeaderBytes});
   size_t at = kSegmentHeaderBytes;
   while (at + kLogFrameHeaderBytes < bytes.size()) {
     const size_t body = at + kLogFrameHeaderBytes;

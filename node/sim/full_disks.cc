@@ -147,6 +147,14 @@ void FillOneDiskAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
   LeaveFree(full, dice.OneOf<uint64_t>({0, 500'000}), story);
   host.Sleep(kNoticeTime);
   data.Grow(misses_most ? kLargeDataBytes : kDataBytes / 2);
+  if (dice.For("memory").OneIn(3)) {
+    // The simulated allocator does not count the entries that wait for the disk.
+    story.Tell("fault", full.name() + " has no memory left");
+    full.machine.heap_bytes += plan.memory_max;
+    host.Sleep(3 * kSecond);
+    data.Grow(50'000);
+    full.machine.heap_bytes -= plan.memory_max;
+  }
   data.Await("one full disk has cost the history",
              [&] { return data.TryToReadAt(first_revision); });
 
