@@ -31,6 +31,8 @@ struct BackupPage {
   // Where it is from.
   uint64_t cluster_id = 0;
   NodeId node;
+  // The keys that this page leaves out, because their values are damaged.
+  std::vector<std::string> skipped;
 };
 
 class Backend {
@@ -155,6 +157,10 @@ class Backend {
   // one that begins. Requires !IsApplying().
   virtual absl::StatusOr<BackupPage> Backup(uint64_t session,
                                             BackupDetail detail) = 0;
+  // Like Backup(0, detail), but that backup leaves out damaged values instead of failing.
+  virtual absl::StatusOr<BackupPage> BeginBackupOfIntact(BackupDetail detail) {
+    return Backup(0, detail);
+  }
   // The stored values that its next page would read.
   virtual std::vector<Value> BackupValues(uint64_t /*session*/) const {
     return {};

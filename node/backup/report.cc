@@ -20,10 +20,14 @@ void ReportToStderr(const std::string& line) {
   std::fprintf(stderr, "%s\n", line.c_str());
 }
 
+std::string QuotedKey(absl::string_view key) {
+  return absl::StrCat("\"", absl::CHexEscape(key), "\"");
+}
+
 std::string QuotedName(absl::string_view name) {
   constexpr size_t kShown = 200;
-  return absl::StrCat("\"", absl::CHexEscape(name.substr(0, kShown)),
-                      name.size() > kShown ? "\"..." : "\"");
+  return QuotedKey(name.substr(0, kShown)) +
+         (name.size() > kShown ? "..." : "");
 }
 
 void ReportNames(const ReportLine& report, absl::string_view what,

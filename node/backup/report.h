@@ -20,6 +20,9 @@ void ReportToStderr(const std::string& line);
 // In quotes, escaped, and shortened if it is long.
 std::string QuotedName(absl::string_view name);
 
+// In quotes and escaped, but never shortened.
+std::string QuotedKey(absl::string_view key);
+
 // "WHAT: a, b, c", or nothing if there are no names. Of very many, it counts the rest.
 void ReportNames(const ReportLine& report, absl::string_view what,
                  const std::vector<std::string>& names);

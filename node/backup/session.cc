@@ -4,10 +4,12 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/store/batch.h"
 #include "core/store/touched_keys.h"
 #include "node/backup/page.h"
+#include "node/backup/report.h"
 
 namespace distdb {
 namespace {
@@ -17,22 +19,31 @@ constexpr size_t kChangedKeyBytes = 64;
 
 }  // namespace
 
-void BackupSession::AppendLive(absl::string_view key, const Entry& entry,
-                               std::string& page) {
-  const std::string value = reader_.Read(entry.value);
+bool BackupSession::AppendLive(absl::string_view key, const Entry& entry,
+                               Page& page) {
+  ValueReader reader;
+  const std::string value = reader.Read(entry.value);
+  if (!reader.ok()) {
+    if (entry.value.stored().LacksDescriptor()) failure_ = reader.status();
+    page.skipped.emplace_back(key);
+    skipped_bytes_ += key.size() + entry.value.size();
+    return false;
+  }
   const bool expires = entry.expires_at != kNoExpiry;
   if (SendsHistory() && detail_ == BackupDetail::kExport) {
-    AppendExactPut(key, value, LineageOf(entry), page);
+    AppendExactPut(key, value, LineageOf(entry), page.bytes);
   } else if (SendsHistory() && !expires) {
-    AppendPut(key, value, LineageOf(entry), page);
+    AppendPut(key, value, LineageOf(entry), page.bytes);
   } else {
     // Earlier releases take an expiry only after a plain put. So the revisions and the lease come
     // before that, in a put that they overwrite.
-    if (SendsHistory()) AppendPut(key, "", LineageOf(entry), page);
-    AppendPut(key, value, page);
+    if (SendsHistory()) AppendPut(key, "", LineageOf(entry), page.bytes);
+    AppendPut(key, value, page.bytes);
   }
   if (expires)
-    AppendExpiry(key, std::max<int64_t>(entry.expires_at - ahead_, 0), page);
+    AppendExpiry(key, std::max<int64_t>(entry.expires_at - ahead_, 0),
+                 page.bytes);
+  return true;
 }
 
 void BackupSession::OnDelivered(const Delivery& delivery) {
@@ -77,9 +88,16 @@ absl::StatusOr<BackupSession::Page> BackupSession::NextPage(
     return absl::AbortedError(
         "the MVCC history started during the export; retry");
   }
-  if (reader_.ok()) reader_ = ValueReader();
+  skipped_bytes_ = 0;
   Page page = read_through_ ? NextOfChanged() : NextOfStore();
-  if (!reader_.ok()) return reader_.status();
+  if (!page.skipped.empty() && on_damage_ == OnDamage::kFail) {
+    failure_.Update(absl::UnavailableError(
+        absl::StrCat("a value is damaged on this node's disk: that of the key ",
+                     QuotedName(page.skipped.front()),
+                     "; use another node, or save the intact keys with `distdb "
+                     "backup --skip_damaged`")));
+  }
+  if (!failure_.ok()) return failure_;
   if (!page.last || !SendsHistory()) return page;
   for (const auto& [id, lease] : store_->leases()->all()) {
     // A member that lies may have granted one without any time.
@@ -116,10 +134,12 @@ BackupSession::Page BackupSession::NextOfStore() {
   auto it = started_ ? entries.upper_bound(read_to_) : entries.begin();
   started_ = true;
   for (int looked_at = 0; it != entries.end(); ++it, ++looked_at) {
-    if (page.bytes.size() >= kPageBytes || looked_at == kPageEntries) break;
+    if (page.bytes.size() + skipped_bytes_ >= kPageBytes ||
+        looked_at == kPageEntries)
+      break;
     if (store_->IsLive(it->entry)) {
       it.CheckLong();
-      AppendLive(it->key, it->entry, page.bytes);
+      AppendLive(it->key, it->entry, page);
     }
     read_to_ = std::string(it->key);
   }
@@ -130,14 +150,13 @@ BackupSession::Page BackupSession::NextOfStore() {
 
 BackupSession::Page BackupSession::NextOfChanged() {
   Page page;
-  while (!changed_.empty() && page.bytes.size() < kCatchUpBytes) {
+  while (!changed_.empty() &&
+         page.bytes.size() + skipped_bytes_ < kCatchUpBytes) {
     const std::string& key = *changed_.begin();
     const EntryPtr entry = store_->Find(key);
-    if (entry == nullptr) {
+    // An earlier page may hold an outdated value of a damaged key.
+    if (entry == nullptr || !AppendLive(key, *entry, page))
       AppendDelete(key, page.bytes);
-    } else {
-      AppendLive(key, *entry, page.bytes);
-    }
     changed_bytes_ -= key.size() + kChangedKeyBytes;
     changed_.erase(changed_.begin());
   }

@@ -34,6 +34,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/effects.h"
@@ -43,6 +44,9 @@
 
 namespace distdb {
 
+// Whether damage on the node's disk fails a backup, or is left out of it.
+enum class OnDamage { kFail, kSkip };
+
 class BackupSession {
  public:
   static constexpr size_t kPageBytes = 1024 * 1024;
@@ -51,9 +55,11 @@ class BackupSession {
   static constexpr size_t kChangedBytesMax = 64 * 1024 * 1024;
 
   // `store` outlives the session.
-  BackupSession(const Store* store, BackupDetail detail)
+  BackupSession(const Store* store, BackupDetail detail,
+                OnDamage on_damage = OnDamage::kFail)
       : store_(store),
         detail_(detail),
+        on_damage_(on_damage),
         began_with_history_(store->history() != nullptr) {
     changes_.Skip(*store);
   }
@@ -65,6 +71,8 @@ class BackupSession {
   struct Page {
     std::string bytes;  // page.h.
     bool last = false;
+    // The keys whose values are damaged. A later page has such a key again if it changes.
+    std::vector<std::string> skipped;
   };
   // Requires that the last page has not been made. `expiries_ahead`: so far the times at
   // which the store lets keys expire are ahead of the wall clock, by which pages have them
@@ -78,16 +86,19 @@ class BackupSession {
     return detail_ >= BackupDetail::kHistory && store_->history() != nullptr;
   }
   void NoteChange(absl::string_view key);
-  void AppendLive(absl::string_view key, const Entry& entry, std::string& page);
+  // False if the value cannot be read.
+  bool AppendLive(absl::string_view key, const Entry& entry, Page& page);
   Page NextOfStore();
   Page NextOfChanged();
 
   const Store* store_;
   BackupDetail detail_;
+  OnDamage on_damage_;
   bool began_with_history_;
   ChangeCursor changes_;
-  int64_t ahead_ = 0;   // Of this page.
-  ValueReader reader_;  // Of this page. Once it has failed, so do all pages.
+  int64_t ahead_ = 0;         // Of this page.
+  size_t skipped_bytes_ = 0;  // Of this page. They count towards its size.
+  absl::Status failure_;      // Once a page has failed, so do all later ones.
   bool started_ = false;
   bool read_through_ = false;
   std::string read_to_;  // The last key that was read, once started.

@@ -51,13 +51,15 @@ absl::StatusOr<DatabaseClient::BackupPage> AsBackupPage(
   if (!answer.ok()) return answer.status();
   std::vector<RespValue>& parts = answer->elements;
   DatabaseClient::BackupPage page;
-  if (parts.size() != 5 || !absl::SimpleAtoi(parts[3].text, &page.cluster_id)) {
+  if (parts.size() < 5 || !absl::SimpleAtoi(parts[3].text, &page.cluster_id)) {
     return Unexpected(*answer);
   }
   page.session = static_cast<uint64_t>(parts[0].integer);
   page.last = parts[1].integer == 1;
   page.bytes = std::move(parts[2].text);
   page.node = static_cast<uint32_t>(parts[4].integer);
+  for (size_t i = 5; i < parts.size(); ++i)
+    page.skipped.push_back(std::move(parts[i].text));
   return page;
 }
 
@@ -254,6 +256,18 @@ absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginExport() {
     return absl::UnimplementedError(
         "this node runs an older release, which cannot export for etcd; "
         "upgrade it");
+  }
+  return page;
+}
+
+absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginBackupOfIntact(
+    bool exports) {
+  absl::StatusOr<BackupPage> page = BeginAtNodeWithData(
+      {{"DISTDB.BACKUP", "0", exports ? "EXPORT" : "USERS", "SKIPDAMAGED"}});
+  if (IsUnknownWord(page.status())) {
+    return absl::UnimplementedError(
+        "this node runs an older release, which cannot skip damaged values; "
+        "omit --skip_damaged, or stop the node and pass --data_dir");
   }
   return page;
 }

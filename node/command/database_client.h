@@ -83,11 +83,14 @@ class DatabaseClient {
     // In the first page: the linearizable read before it. It needs a quorum, which a backup does
     // not.
     absl::Status barrier;
+    std::vector<std::string> skipped;  // See BackupSession::Page.
   };
   // The first page, with all that the node's release can send.
   absl::StatusOr<BackupPage> BeginBackup();
   // The same for BackupDetail::kExport.
   absl::StatusOr<BackupPage> BeginExport();
+  // Either of the two, without the damaged values.
+  absl::StatusOr<BackupPage> BeginBackupOfIntact(bool exports);
   absl::StatusOr<BackupPage> NextBackupPage(uint64_t session);
   // Empty unless the node has signed that backup.
   std::string BackupSignature(uint64_t session);

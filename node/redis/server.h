@@ -14,7 +14,8 @@
 //   DISTDB.BACKUP 0|SESSION                → [session, last 0|1, page,
 //                                             "CLUSTER", NODE]
 //     0 begins a backup; its pages are for node/backup. HISTORY, USERS or EXPORT
-//     after the 0 asks for more (node/api/backup_detail.h)
+//     after the 0 asks for more (node/api/backup_detail.h). With SKIPDAMAGED after
+//     that, each reply ends with the keys that its page leaves out
 //
 // ORIGIN counts from 1. What cannot be done is refused with an error that says
 // what to do instead.

@@ -18,7 +18,12 @@ namespace distdb {
 
 absl::StatusOr<Store> Backups::CopyWithTail() const {
   absl::StatusOr<Store> copy = StoreWithUnapplied(local_.replica());
-  if (!copy.ok()) return copy;
+  if (!copy.ok()) {
+    return absl::Status(copy.status().code(),
+                        absl::StrCat(copy.status().message(),
+                                     ". To save what is intact, stop the node, "
+                                     "and pass --data_dir and --skip_damaged"));
+  }
   if (copy->is_restoring()) return RestoreInProgress();
   const AuthTable& checked = tail_.users() != nullptr
                                  ? *tail_.users()
@@ -45,7 +50,8 @@ absl::Status Backups::MakeRoom() {
 }
 
 absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
-                                             BackupDetail detail) {
+                                             BackupDetail detail,
+                                             OnDamage on_damage) {
   if (!HasItsData(local_.replica())) {
     return absl::UnavailableError(
         "this node is still catching up; use another node");
@@ -80,7 +86,7 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
       added.pages.emplace();
     added.session = std::make_unique<BackupSession>(
         added.copy != nullptr ? added.copy.get() : &local_.replica().store(),
-        detail);
+        detail, on_damage);
     narrator_.Info("backup", absl::StrCat("backup ", session, " has started"));
     if (detail < BackupDetail::kUsers &&
         !local_.replica().store().auth().empty())
@@ -100,6 +106,8 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
       backup->second.session->NextPage(local_.replica().ExpiriesAhead());
   if (page.ok() && begins && detail == BackupDetail::kExport)
     page->bytes += LocalUsers();
+  // A signature says that the backup is the whole store.
+  if (page.ok() && !page->skipped.empty()) backup->second.pages.reset();
   if (std::optional<PagesDigest>& pages = backup->second.pages;
       page.ok() && pages.has_value()) {
     pages->Add(page->bytes);
@@ -126,7 +134,8 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
                     .last = page->last,
                     .bytes = std::move(page->bytes),
                     .cluster_id = config_.cluster_id(),
-                    .node = local_.replica().config().self};
+                    .node = local_.replica().config().self,
+                    .skipped = std::move(page->skipped)};
 }
 
 std::vector<Value> Backups::NextValues(uint64_t session) const {

@@ -49,7 +49,8 @@ class Backups {
   void set_stall_time(Duration time) { stall_time_ = time; }
 
   // See Backend::Backup.
-  absl::StatusOr<BackupPage> NextPage(uint64_t session, BackupDetail detail);
+  absl::StatusOr<BackupPage> NextPage(uint64_t session, BackupDetail detail,
+                                      OnDamage on_damage = OnDamage::kFail);
 
   std::vector<Value> NextValues(uint64_t session) const;
 

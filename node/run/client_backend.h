@@ -109,6 +109,9 @@ class ClientBackend final : public Backend {
                                     BackupDetail detail) override {
     return backups_.NextPage(session, detail);
   }
+  absl::StatusOr<BackupPage> BeginBackupOfIntact(BackupDetail detail) override {
+    return backups_.NextPage(0, detail, OnDamage::kSkip);
+  }
   std::vector<Value> BackupValues(uint64_t session) const override {
     return backups_.NextValues(session);
   }

@@ -204,27 +204,35 @@ TaskPtr ParseBackup(CommandArguments& arguments,
   if (!ReadBackupSession(arguments, session)) {
     return MakeError("ERR expected a backup number, or 0 to start a backup");
   }
+  const bool skips = arguments.size() == 4;
+  if (skips &&
+      (session != 0 || !absl::EqualsIgnoreCase(arguments[3], "skipdamaged")))
+    return MakeSyntaxError();
   if (absl::EqualsIgnoreCase(arguments.back(), "signature")) {
     return MakeLookup([backend = context.backend, session](std::string& reply) {
       AppendBulk(backend->BackupSignature(session), reply);
     });
   }
   const std::optional<BackupDetail> detail =
-      arguments.size() == 3 ? ReadBackupDetail(arguments[2])
+      arguments.size() >= 3 ? ReadBackupDetail(arguments[2])
                             : BackupDetail::kKeys;
   if (!detail.has_value()) return MakeSyntaxError();
   Backend* const backend = context.backend;
-  const auto render = [backend, session, level = *detail](std::string& reply) {
-    const absl::StatusOr<BackupPage> page = backend->Backup(session, level);
+  const auto render = [backend, session, skips,
+                       level = *detail](std::string& reply) {
+    const absl::StatusOr<BackupPage> page =
+        skips ? backend->BeginBackupOfIntact(level)
+              : backend->Backup(session, level);
     if (!page.ok()) {
       return AppendError(absl::StrCat("ERR ", page.status().message()), reply);
     }
-    AppendArrayHeader(5, reply);
+    AppendArrayHeader(5 + page->skipped.size(), reply);
     AppendInteger(static_cast<int64_t>(page->session), reply);
     AppendInteger(page->last ? 1 : 0, reply);
     AppendBulk(page->bytes, reply);
     AppendBulk(absl::StrCat(page->cluster_id), reply);
     AppendInteger(static_cast<int64_t>(page->node.value()) + 1, reply);
+    for (const std::string& key : page->skipped) AppendBulk(key, reply);
   };
   return MakeStoreLookup(backend, render,
                          [=] { return backend->BackupValues(session); });

@@ -46,7 +46,7 @@ constexpr CommandEntry kCommands[] = {
     {"decrby", 3, 3, "write denyoom fast", kFirst, ParseIncrBy, kTransacts},
     {"del", 2, kAnyNumber, "write", kAll, ParseDel},
     {"discard", 1, 1, "fast", kNone},
-    {"distdb.backup", 2, 3, "readonly admin", kNone, ParseBackup},
+    {"distdb.backup", 2, 4, "readonly admin", kNone, ParseBackup},
     {"distdb.delete", 2, kAnyNumber, "write", kAll, ParseDelete},
     {"distdb.get", 2, 4, "readonly fast", kFirst, ParseGetAtLeast},
     {"distdb.list", 4, 6, "readonly", kNone, ParseList},
