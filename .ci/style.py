@@ -29,7 +29,7 @@ WHOLE_NODE = 'node/sim/'
 WINGS = {
     'core': ('store', 'etcd', 'apply', 'replica', 'membership', 'epoch'),
     'node': ('api', 'config', 'log', 'tell', 'backup', 'etcd', 'redis', 'members', 'status',
-             'run', 'command', 'demo', 'sim'),
+             'run', 'salvage', 'command', 'demo', 'sim'),
     'sim': ('choice', 'mutants', 'observe', 'plan', 'adversary', 'checkers', 'schedules', 'world',
             'host', 'run', 'narration', 'trace', 'viewer', 'scenario', 'explore', 'shrink',
             'recording', 'campaign', 'command'),
@@ -52,11 +52,12 @@ READERS = {
                                  'sim/trace/ordered_tracer.'),
     'core/ordered/messages.h': ('core/modes.cc', 'node/run/vote_pacer.', 'sim/adversary/ordered/',
                                 'sim/checkers/ordered/', 'sim/narration/ordered_phrases.',
-                                'sim/trace/ordered_tracer.'),
+                                'sim/trace/ordered_tracer.', 'node/salvage/sparse_log'),
     'core/raft/engine.h': ('core/modes.cc', 'core/replica/log_tail.cc',
                            'sim/checkers/applied_index.h', 'sim/checkers/raft/'),
     'core/raft/messages.h': ('sim/checkers/raft/', 'sim/checkers/true_history.',
-                             'sim/narration/raft_phrases.', 'sim/trace/raft_tracer.'),
+                             'sim/narration/raft_phrases.', 'sim/trace/raft_tracer.',
+                             'node/salvage/sparse_log'),
 }
 
 # Other workspaces compile against the headers that are marked `// Public:`, and all that these

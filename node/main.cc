@@ -195,16 +195,17 @@ std::vector<Subcommand> DataSubcommands() {
        {"dir"}},
       {"backup",
        "FILE",
-       "Backs up a running node's data to a new file, and verifies the file.",
+       "Backs up a node's data to a new file, and verifies the file.",
        BackupFlags(),
        1,
        1,
        RunBackup,
        "distdb backup /backups/monday --dir=cluster\n"
        "  distdb backup --format=etcd snapshot.db   an etcd snapshot\n"
-       "  distdb backup - | gzip > monday.gz        to standard output",
+       "  distdb backup - | gzip > monday.gz        to standard output\n"
+       "  distdb backup saved --data_dir=/var/lib/distdb   from a stopped node",
        nullptr,
-       {"dir"}},
+       {"dir", "data_dir", "config", "skip_damaged"}},
       {"restore",
        "FILE",
        "Restores a backup or an etcd snapshot into a running cluster.",

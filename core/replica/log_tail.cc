@@ -18,11 +18,9 @@ namespace distdb {
 namespace {
 
 // Does nothing in a mode without one log.
-void VisitEngine(const Replica& replica, auto visit) {
-  const Mode mode = replica.config().mode;
-  if (mode == Mode::kRaft)
-    visit(static_cast<const raft::Engine&>(replica.replicator()));
-  if (mode == Mode::kOrdered) visit(ordered::Inspector(replica.replicator()));
+void VisitEngine(Mode mode, const Replicator& replicator, auto visit) {
+  if (mode == Mode::kRaft) visit(static_cast<const raft::Engine&>(replicator));
+  if (mode == Mode::kOrdered) visit(ordered::Inspector(replicator));
 }
 
 uint64_t LastValidIndex(const raft::Engine& engine) {
@@ -39,26 +37,16 @@ Digest IdentityAt(const ordered::Inspector& engine, uint64_t index) {
   return *engine.chain().At(index);
 }
 
-// `visit` gets the engine, and the index of each write.
-void VisitUnapplied(const Replica& replica, auto visit) {
-  VisitEngine(replica, [&](const auto& engine) {
-    const uint64_t last = LastValidIndex(engine);
-    for (uint64_t index = engine.applied() + 1; index <= last; ++index) {
-      if (engine.log().At(index).IsWrite()) visit(engine, index);
-    }
-  });
-}
-
 // `select` may remove parts of each batch. False if a stored value could not be read.
 bool ApplyUnapplied(const Replica& replica, Store& store, auto select) {
   Slicer slicer;
   const auto is_stuck = [&] { return slicer.awaited().has_value(); };
-  VisitUnapplied(replica, [&](const auto& engine, uint64_t index) {
-    if (is_stuck()) return;
-    const Delivery write = engine.DeliveryOf(index);
+  for (const Delivery& write :
+       UnappliedWrites(replica.config().mode, replica.replicator())) {
+    if (is_stuck()) break;
     const Payload payload = write.payload.Borrow();
     absl::StatusOr<BatchView> batch = DecodeOrderedBatch(payload.bytes());
-    if (!batch.ok()) return;
+    if (!batch.ok()) continue;
     select(*batch);
     slicer.BeginSlice(/*awaits_repairs=*/true);
     // The switch of the format may lie in the tail, too.
@@ -71,7 +59,7 @@ bool ApplyUnapplied(const Replica& replica, Store& store, auto select) {
       slicer.BeginSlice(/*awaits_repairs=*/true);
       work.Resume();
     }
-  });
+  }
   return !is_stuck();
 }
 
@@ -87,18 +75,29 @@ bool MayChangeUsers(const OperationView& operation) {
 
 }  // namespace
 
+std::vector<Delivery> UnappliedWrites(Mode mode, const Replicator& replicator) {
+  std::vector<Delivery> writes;
+  VisitEngine(mode, replicator, [&](const auto& engine) {
+    const uint64_t last = LastValidIndex(engine);
+    for (uint64_t index = engine.applied() + 1; index <= last; ++index) {
+      if (engine.log().At(index).IsWrite())
+        writes.push_back(engine.DeliveryOf(index));
+    }
+  });
+  return writes;
+}
+
 size_t UnappliedCounter::Count(const Replica& replica) {
   Tail tail;
-  VisitEngine(replica, [&](const auto& engine) {
-    tail = {engine.applied(), engine.log().last()};
-    if (tail.last > tail.applied) tail.identity = IdentityAt(engine, tail.last);
-  });
+  VisitEngine(replica.config().mode, replica.replicator(),
+              [&](const auto& engine) {
+                tail = {engine.applied(), engine.log().last()};
+                if (tail.last > tail.applied)
+                  tail.identity = IdentityAt(engine, tail.last);
+              });
   if (std::exchange(counted_, tail) == tail) return count_;
   ++changes_;
-  count_ = 0;
-  VisitUnapplied(replica, [this](const auto& /*engine*/, uint64_t /*index*/) {
-    ++count_;
-  });
+  count_ = UnappliedWrites(replica.config().mode, replica.replicator()).size();
   return count_;
 }
 

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <variant>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "core/digest.h"
@@ -41,6 +42,9 @@ class UnappliedCounter {
   size_t count_ = 0;
   uint64_t changes_ = 0;
 };
+
+// Those writes, in order. `replicator` is of that mode.
+std::vector<Delivery> UnappliedWrites(Mode mode, const Replicator& replicator);
 
 // A copy of the store, with those writes applied. Fails if one needs a value that cannot be read.
 absl::StatusOr<Store> StoreWithUnapplied(const Replica& replica);

@@ -7,10 +7,12 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/flags/declare.h"
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -26,7 +28,7 @@
 #include "node/backup/file_io.h"
 #include "node/backup/page.h"
 #include "node/backup/report.h"
-#include "node/command/catch_up.h"
+#include "node/command/backup_pages.h"
 #include "node/command/command_line.h"
 #include "node/command/database_client.h"
 #include "node/command/exit.h"
@@ -41,47 +43,48 @@ ABSL_FLAG(
 ABSL_FLAG(std::string, format, "distdb",
           "The backup format: distdb, or etcd for a snapshot that `etcdutl "
           "snapshot restore` reads.");
+ABSL_FLAG(bool, skip_damaged, false,
+          "Save what is intact on a damaged node, and list what is missing.");
+ABSL_DECLARE_FLAG(std::string, config);
+ABSL_DECLARE_FLAG(std::string, data_dir);
 
 namespace distdb {
 namespace {
 
 using PageConsumer = std::function<absl::Status(
-    const DatabaseClient::BackupPage&, const std::vector<BackupEntry>&)>;
+    const BackupPages::Page&, const std::vector<BackupEntry>&)>;
 
-void ReportUnconfirmedEntries(DatabaseClient& client) {
-  const std::string tail(
-      ValueInStatus(client.Status().value_or(""), "unconfirmed_entries"));
-  if (tail.empty() || tail == "0") return;
-  ReportToStderr(
-      absl::StrCat("The node has no quorum. The backup includes log "
-                   "entries that are not known to be committed: ",
-                   tail));
+bool ReplacesKey(const BackupEntry& entry) {
+  return entry.HasLineage() || entry.kind == BackupEntry::Kind::kPut ||
+         entry.kind == BackupEntry::Kind::kDelete;
 }
 
-// From the first page, which is `page`, to the last.
-absl::Status TakePages(DatabaseClient& client,
-                       absl::StatusOr<DatabaseClient::BackupPage> page,
-                       const PageConsumer& consume) {
-  if (page.ok() && !page->barrier.ok()) {
-    ReportToStderr(absl::StrCat(
-        "Warning: the backup may lack acknowledged writes, because a "
-        "linearizable read at this node failed: ",
-        page->barrier.message()));
-  }
-  if (page.ok()) ReportUnconfirmedEntries(client);
+// Returns what the summary line adds if data is missing.
+absl::StatusOr<std::string> TakePages(BackupPages& pages,
+                                      const PageConsumer& consume) {
   ByteCountLines progress("received", ReportToStderr);
-  for (; page.ok(); page = client.NextBackupPage(page->session)) {
+  std::set<std::string> skipped;
+  for (bool is_last = false; !is_last;) {
+    const absl::StatusOr<BackupPages::Page> page = pages.Next();
+    if (!page.ok()) return page.status();
     const absl::StatusOr<std::vector<BackupEntry>> entries =
         DecodePage(page->bytes);
     if (!entries.ok()) {
       return absl::DataLossError(absl::StrCat(
           "the node sent a malformed page: ", entries.status().message()));
     }
-    absl::Status status = consume(*page, *entries);
-    if (!status.ok() || page->last) return status;
-    progress.Add(page->bytes.size());
+    if (absl::Status taken = consume(*page, *entries); !taken.ok())
+      return taken;
+    for (const BackupEntry& entry : *entries) {
+      if (ReplacesKey(entry)) skipped.erase(entry.key);
+    }
+    skipped.insert(page->skipped.begin(), page->skipped.end());
+    is_last = page->last;
+    if (!is_last) progress.Add(page->bytes.size());
   }
-  return page.status();
+  for (const std::string& key : skipped)
+    ReportToStderr("Missing: key " + QuotedKey(key));
+  return skipped.empty() && !pages.HasLostData() ? "" : ", but incomplete";
 }
 
 absl::Status SaveSignature(const std::string& signature,
@@ -113,30 +116,32 @@ absl::Status SaveSignature(const std::string& signature,
 
 // In these functions an empty `path` stands for standard output. That cannot be read again, so
 // verify it where it is kept: `restore --dry_run`.
-absl::Status BackUpNatively(DatabaseClient& client,
+absl::Status BackUpNatively(BackupPages& pages,
                             std::unique_ptr<OutputFile> file,
                             const std::string& path) {
   BackupWriter writer(std::move(file));
-  absl::StatusOr<DatabaseClient::BackupPage> first = client.BeginBackup();
-  if (!first.ok()) return first.status();
-  const uint64_t session = first->session;
-  absl::Status status =
-      writer.Begin({first->cluster_id, first->node - 1,
-                    static_cast<uint64_t>(absl::ToUnixSeconds(absl::Now()))});
+  const absl::StatusOr<std::string> caveat =
+      TakePages(pages, [&](const auto& page, const auto& entries) {
+        absl::Status begun;
+        if (writer.totals().bytes == 0)
+          begun = writer.Begin(
+              {page.cluster_id, page.node - 1,
+               static_cast<uint64_t>(absl::ToUnixSeconds(absl::Now()))});
+        return begun.ok() ? writer.Add(page.bytes, entries.size()) : begun;
+      });
+  if (!caveat.ok()) return caveat.status();
+  const std::string signature = pages.Signature();
+  absl::Status status = writer.Finish();
+  if (status.ok() && caveat->empty()) status = SaveSignature(signature, path);
   if (!status.ok()) return status;
-  status = TakePages(client, std::move(first),
-                     [&](const auto& page, const auto& entries) {
-                       return writer.Add(page.bytes, entries.size());
-                     });
-  if (!status.ok()) return status;
-  const std::string signature = client.BackupSignature(session);
-  status = writer.Finish();
-  if (status.ok()) status = SaveSignature(signature, path);
-  if (!status.ok()) return status;
+  if (!caveat->empty() && !absl::GetFlag(FLAGS_signature).empty())
+    return absl::FailedPreconditionError(
+        "the backup is saved but not signed, because it is incomplete; take it "
+        "from another endpoint");
   const std::string totals = absl::StrCat(writer.totals().entries, " entries, ",
                                           writer.totals().bytes, " bytes");
   if (path.empty()) {
-    ReportToStderr("standard output: " + totals);
+    ReportToStderr("standard output: " + totals + *caveat);
     return status;
   }
   // What is on disk, as a restore will read it.
@@ -146,12 +151,15 @@ absl::Status BackUpNatively(DatabaseClient& client,
   const absl::StatusOr<Demands> verified = ReadDemands(**reader);
   if (!verified.ok()) return verified.status();
   if (verified->is_partial) ReportToStderr(kPartialBackupWarning);
-  std::printf("%s: %s, verified\n", path.c_str(), totals.c_str());
+  std::printf("%s: %s, verified%s\n", path.c_str(), totals.c_str(),
+              caveat->c_str());
   return absl::OkStatus();
 }
 
-absl::Status WriteEtcdSnapshot(DatabaseClient& client, OutputFile& file,
-                               const std::string& path) {
+// Returns the result of TakePages.
+absl::StatusOr<std::string> WriteEtcdSnapshot(BackupPages& pages,
+                                              OutputFile& file,
+                                              const std::string& path) {
   // Beside the file if possible, since /tmp may be in memory.
   const std::string folder = std::filesystem::path(path).parent_path();
   absl::StatusOr<std::unique_ptr<OutputFile>> spool =
@@ -160,26 +168,31 @@ absl::Status WriteEtcdSnapshot(DatabaseClient& client, OutputFile& file,
                                              : folder);
   if (!spool.ok()) return spool.status();
   EtcdSnapshotWriter writer(*std::move(spool), ReportToStderr);
-  const absl::Status status =
-      TakePages(client, client.BeginExport(),
-                [&](const auto& /*page*/, const auto& entries) {
-                  return writer.Add(entries);
-                });
-  if (!status.ok()) return status;
-  if (const auto marker = client.Get(kRestoreMarkerKey, {.stale = true});
-      marker.ok() && marker->has_value())
-    ReportToStderr(kPartialBackupWarning);
-  return writer.Finish(file, absl::ToUnixMillis(absl::Now()));
+  bool is_partial = false;
+  absl::StatusOr<std::string> caveat =
+      TakePages(pages, [&](const auto& /*page*/, const auto& entries) {
+        for (const BackupEntry& entry : entries) {
+          if (entry.key == kRestoreMarkerKey)
+            is_partial = entry.kind != BackupEntry::Kind::kDelete;
+        }
+        return writer.Add(entries);
+      });
+  if (!caveat.ok()) return caveat;
+  if (is_partial) ReportToStderr(kPartialBackupWarning);
+  absl::Status finished = writer.Finish(file, absl::ToUnixMillis(absl::Now()));
+  if (!finished.ok()) return finished;
+  return caveat;
 }
 
-absl::Status ExportToEtcd(DatabaseClient& client, OutputFile& file,
+absl::Status ExportToEtcd(BackupPages& pages, OutputFile& file,
                           const std::string& path) {
-  absl::Status status = WriteEtcdSnapshot(client, file, path);
-  if (!status.ok() || path.empty()) return status;
+  const absl::StatusOr<std::string> caveat =
+      WriteEtcdSnapshot(pages, file, path);
+  if (!caveat.ok() || path.empty()) return caveat.status();
   const auto reader = EtcdSnapshotReader::Open(path, path, ReportToStderr);
   if (reader.ok())
-    std::printf("%s: an etcd snapshot of %s, verified\n", path.c_str(),
-                (*reader)->Summary().c_str());
+    std::printf("%s: an etcd snapshot of %s, verified%s\n", path.c_str(),
+                (*reader)->Summary().c_str(), caveat->c_str());
   return reader.status();
 }
 
@@ -203,7 +216,8 @@ std::string SignaturePath(const std::string& backup) {
 }
 
 std::vector<absl::string_view> BackupFlags() {
-  return WithDataFlags({"format", "signature"});
+  return WithDataFlags(
+      {"format", "signature", "data_dir", "config", "skip_damaged"});
 }
 
 int RunBackup(const std::vector<std::string>& arguments) {
@@ -217,6 +231,19 @@ int RunBackup(const std::vector<std::string>& arguments) {
                                     "an etcd snapshot cannot be signed; omit "
                                     "this flag or --format=etcd"));
   }
+  const std::string data_dir = absl::GetFlag(FLAGS_data_dir);
+  if (!data_dir.empty() && !absl::GetFlag(FLAGS_signature).empty()) {
+    return BadFlag("signature", absl::InvalidArgumentError(
+                                    "only a running endpoint signs a backup; "
+                                    "omit this flag or --data_dir"));
+  }
+  const std::string config = absl::GetFlag(FLAGS_config);
+  if (data_dir.empty() && !config.empty()) {
+    return BadFlag("config",
+                   absl::InvalidArgumentError(
+                       "is only for a stopped node; add --data_dir, or reach a "
+                       "running one with --dir or --addr"));
+  }
   if (arguments[0].empty())
     return Fail(kExitBadUsage,
                 "FILE is empty; pass a file name, or - for standard output");
@@ -224,14 +251,23 @@ int RunBackup(const std::vector<std::string>& arguments) {
   absl::StatusOr<std::unique_ptr<OutputFile>> file =
       OpenBackupOutput(path, exports);
   if (!file.ok()) return Fail(kExitBadUsage, file.status());
-  absl::StatusOr<DatabaseClient> client = ConnectToData();
-  if (!client.ok()) return FailToConnect(client.status());
-  if (const std::string why = CatchUp(*client); !why.empty())
-    ReportToStderr(
-        "Warning: the backup may lack acknowledged writes, because " + why);
+  const BackupPages::Options options{exports, absl::GetFlag(FLAGS_skip_damaged)
+                                                  ? OnDamage::kSkip
+                                                  : OnDamage::kFail};
+  absl::StatusOr<std::unique_ptr<BackupPages>> pages;
+  if (data_dir.empty()) {
+    absl::StatusOr<DatabaseClient> client = ConnectToData();
+    if (!client.ok()) return FailToConnect(client.status());
+    pages = PagesOfRunningNode(*std::move(client), options);
+  } else {
+    pages =
+        PagesOfStoppedNode(ResolvePath(data_dir),
+                           config.empty() ? "" : ResolvePath(config), options);
+    if (!pages.ok()) return FailToBegin(pages.status());
+  }
   const absl::Status status =
-      exports ? ExportToEtcd(*client, **file, path)
-              : BackUpNatively(*client, *std::move(file), path);
+      exports ? ExportToEtcd(**pages, **file, path)
+              : BackUpNatively(**pages, *std::move(file), path);
   return status.ok() ? kExitDone : Fail(kExitFailed, status);
 }
 

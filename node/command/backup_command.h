@@ -1,4 +1,4 @@
-// `distdb backup FILE`: everything that a running node holds, in one file: a backup of distdb, or
+// `distdb backup FILE`: everything that a node holds, in one file: a backup of distdb, or
 // with --format=etcd a snapshot that etcd restores.
 //
 // A backup is the state of the node that was asked at the moment when the last

@@ -64,11 +64,11 @@ absl::Status SyncOpenFolder(const UniqueFd& folder, const std::string& path) {
 constexpr int kLockTries = 50;
 constexpr timespec kLockPause{0, 20'000'000};
 
-int LockSoon(const UniqueFd& fd) {
-  int locked = flock(fd.get(), LOCK_EX | LOCK_NB);
+int LockSoon(const UniqueFd& fd, int kind = LOCK_EX) {
+  int locked = flock(fd.get(), kind | LOCK_NB);
   for (int i = 1; i < kLockTries && locked != 0 && errno == EWOULDBLOCK; ++i) {
     nanosleep(&kLockPause, nullptr);
-    locked = flock(fd.get(), LOCK_EX | LOCK_NB);
+    locked = flock(fd.get(), kind | LOCK_NB);
   }
   return locked;
 }
@@ -230,11 +230,13 @@ class PosixFile : public File {
 
 class PosixDirectory : public Directory {
  public:
-  PosixDirectory(std::string path, UniqueFd fd, UniqueFd lock, ReadCounts* read)
+  PosixDirectory(std::string path, UniqueFd fd, UniqueFd lock, ReadCounts* read,
+                 int access = O_RDWR)
       : path_(std::move(path)),
         fd_(std::move(fd)),
         lock_(std::move(lock)),
-        read_(read) {}
+        read_(read),
+        access_(access) {}
 
   const std::string& path() const override { return path_; }
 
@@ -252,7 +254,7 @@ class PosixDirectory : public Directory {
 
   absl::StatusOr<std::unique_ptr<File>> Open(
       const std::string& name) const override {
-    return OpenWith(name, O_RDWR, "open");
+    return OpenWith(name, access_, "open");
   }
 
   absl::StatusOr<std::unique_ptr<File>> Create(
@@ -316,6 +318,7 @@ class PosixDirectory : public Directory {
   UniqueFd fd_;    // Holds the lock,
   UniqueFd lock_;  // or this does.
   ReadCounts* read_;
+  int access_;  // For Open.
 };
 
 }  // namespace
@@ -387,6 +390,25 @@ absl::StatusOr<std::unique_ptr<Directory>> LockDirectory(
   if (!lock.ok()) return lock.status();
   return std::make_unique<PosixDirectory>(path, std::move(fd), *std::move(lock),
                                           read);
+}
+
+absl::StatusOr<std::unique_ptr<const Directory>> LockDirectoryForReading(
+    const std::string& path) {
+  UniqueFd fd(open(path.c_str(), kFolderFlags));
+  if (!fd.is_open()) return SystemError("open the directory", path, errno);
+  UniqueFd lock(openat(fd.get(), kLockName, O_RDONLY | O_CLOEXEC));
+  for (const UniqueFd* const each : {&fd, &lock}) {
+    // After any other error, no node can hold that lock either.
+    if (each->is_open() && LockSoon(*each, LOCK_SH) != 0 &&
+        errno == EWOULDBLOCK) {
+      return absl::AbortedError(
+          absl::StrCat("the directory ", path,
+                       " is in use by a running node; stop the node, or reach "
+                       "it with --addr instead of --data_dir"));
+    }
+  }
+  return std::make_unique<const PosixDirectory>(
+      path, std::move(fd), std::move(lock), nullptr, O_RDONLY);
 }
 
 }  // namespace distdb

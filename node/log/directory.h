@@ -54,6 +54,11 @@ struct ReadCounts {
 absl::StatusOr<std::unique_ptr<Directory>> LockDirectory(
     const std::string& path, ReadCounts* read = nullptr);
 
+// An existing folder whose files are opened read-only. No node can start there as long as the
+// result lives. Aborted if one is running.
+absl::StatusOr<std::unique_ptr<const Directory>> LockDirectoryForReading(
+    const std::string& path);
+
 }  // namespace distdb
 
 #endif  // DISTDB_NODE_LOG_DIRECTORY_H_
