@@ -39,7 +39,7 @@ Digest IdentityAt(const ordered::Inspector& engine, uint64_t index) {
 
 // `select` may remove parts of each batch. False if a stored value could not be read.
 bool ApplyUnapplied(const Replica& replica, Store& store, auto select) {
-  Slicer slicer;
+  Slicer slicer(replica.config().digester);
   const auto is_stuck = [&] { return slicer.awaited().has_value(); };
   for (const Delivery& write :
        UnappliedWrites(replica.config().mode, replica.replicator())) {

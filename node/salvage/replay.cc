@@ -100,7 +100,7 @@ void StoreBuilder::ApplyEntry(const ReplayPlan::Write& write,
     }
   });
   const ValueFactory values(config_.digester, &log_, delivery.record, payload);
-  Slicer slicer;
+  Slicer slicer(config_.digester);
   const Applied applied = slicer.Finish(
       ApplyInOrder(delivery.instance, delivery.position, batch,
                    config_.value_bytes_max, store_, etcd::AnswerKeys::kNone,
