@@ -20,6 +20,7 @@ from launcher import PATIENCE
 
 SEGMENT_HEADER = 60
 FRAME_HEADER = 20
+EVERY_RECORD = bool(os.getenv('DISTDB_EVERY_RECORD'))
 SKIP = '--skip_damaged'
 
 
@@ -83,7 +84,8 @@ class Backup:
     def names(self, key):
         """By itself, or by a range of keys."""
         ranges = re.findall(r'snapshot\'s keys(?: after "(.*?)")?(?: before "(.*?)")?', self.report)
-        return f'key "{key}"' in self.report or any(low < key < (high or '~') for low, high in ranges)
+        return (f'key "{key}"' in self.report
+                or any(low < key < (high or '~') for low, high in ranges))
 
 
 class Cluster(Distdb):
@@ -108,9 +110,9 @@ class Cluster(Distdb):
         urllib.request.urlopen(f'{self.urls[0]}/v3/{method}', json.dumps(fields).encode(),
                                PATIENCE).close()
 
-    def fill(self, writes=90):
+    def fill(self):
         """Enough for retired segments, and for a snapshot of several records."""
-        for write in range(writes):
+        for write in range(90):
             keys = [f'k{write:03}/{i}' for i in range(8)]
             self.redis('MSET ' + ' '.join(f'{key} {value_of(key, 1000 if i % 2 else 300)}'
                                           for i, key in enumerate(keys)))
@@ -163,7 +165,8 @@ class SalvageTest(unittest.TestCase):
         for file in cluster.segments():
             with self.subTest(file=file.name):
                 expect_whole(file, lambda data: bytes(SEGMENT_HEADER) + data[SEGMENT_HEADER:])
-                for change in (None, lambda data: data[:9000], lambda data: bytes(512) + data[512:]):
+                for change in (None, lambda data: data[:9000],
+                               lambda data: bytes(512) + data[512:]):
                     self.salvage(cluster, whole, file, change)
 
     def check_records(self, cluster, whole):
@@ -172,12 +175,12 @@ class SalvageTest(unittest.TestCase):
             for at, size, kind in frames_of(file):
                 by_kind[kind].append((file, at, size))
         for kind, frames in by_kind.items():
-            for file, at, size in frames[0 if os.getenv('DISTDB_EVERY_RECORD') else -2:]:
+            for file, at, size in frames[0 if EVERY_RECORD else -2:]:
                 with self.subTest(kind=kind, file=file.name, at=at):
                     saved, _ = self.salvage(cluster, whole, file, flipped(at + at % FRAME_HEADER))
                     self.assertEqual(saved.values, whole.values)
                     record = file.read_bytes()[at + FRAME_HEADER:][:size]
-                    for offset in (0, size // 2):
+                    for offset in (0, size // 2) if EVERY_RECORD else (size // 2,):
                         saved, lost = self.salvage(cluster, whole, file,
                                                    flipped(at + FRAME_HEADER + offset))
                         self.assertEqual([key for key in lost if key.encode() not in record], [],
@@ -252,7 +255,7 @@ class SalvageTest(unittest.TestCase):
     def test_a_value_computed_from_a_damaged_one_is_left_out(self):
         cluster = self.enterContext(Cluster())
         cluster.redis(f'SET a {value_of("a")}')
-        cluster.fill(30)
+        cluster.fill()
         cluster.stop()
         config = cluster.config(0)
         config.write_text(config.read_text().replace('snapshot_log_bytes: 65536', ''))

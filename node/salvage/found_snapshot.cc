@@ -116,7 +116,7 @@ void ReportHoles(const FoundSnapshot& snapshot, Findings& findings) {
         absl::StrAppend(&line, " after ", QuotedKey(*before.last_key));
       if (after.lowest_key.has_value())
         absl::StrAppend(&line, " before ", QuotedKey(*after.lowest_key));
-      findings.missing.push_back(line + ", unless an intact write has them");
+      findings.missing.push_back(line + ", except those written again");
     }
     if (!after.lowest_key.has_value() && !after.has_changes)
       findings.missing.emplace_back(

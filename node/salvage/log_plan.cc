@@ -79,7 +79,9 @@ ReplayBase ChooseBase(const Config& config,
   auto latest =
       std::find_if(snapshots.rbegin(), snapshots.rend(),
                    [](const FoundSnapshot& each) { return each.is_finished; });
-  if (latest == snapshots.rend() && is_compacted) latest = snapshots.rbegin();
+  // A log that lacks its start has relied on a snapshot, whose end must then be lost.
+  if (latest == snapshots.rend() && (is_compacted || !entries.Connects(0, 1)))
+    latest = snapshots.rbegin();
   if (latest == snapshots.rend()) return {};
   ReplayBase base = BaseOf(config, *latest);
   if (latest->IsIntact()) return base;
