@@ -101,6 +101,22 @@ TEST_P(FreeingSpaceTest, AFullFollowerQueuesLittleForItsDisk) {
   EXPECT_EQ(cluster_.Get(kDown, "k"), "last");
 }
 
+TEST_P(FreeingSpaceTest, AFullFollowerPinsNothingAtNodesThatAreShort) {
+  cluster_.Restart(kDown);
+  cluster_.Run(15 * kSecond);
+  cluster_.FillDisk(kDown);
+  for (int round = 0; round < 4; ++round) {
+    for (int i = 0; i < 5; ++i) Put(std::string(100'000, 'v'));
+    Put("small");
+    for (int node = 0; node < kDown; ++node) {
+      Ask(node, LoadFailed::kShortOfSpace);
+      // In mode ordered, the first checkpoint shows that the follower lags.
+      EXPECT_TRUE(round == 0 || DiskBytes(node) < 10'000)
+          << round << " " << node;
+    }
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Modes, FreeingSpaceTest,
                          ::testing::Values(Mode::kRaft, Mode::kOrdered));
 

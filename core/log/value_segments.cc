@@ -172,10 +172,10 @@ std::vector<uint64_t> ValueSegments::Review(const Policy& policy) {
           ? live / 16 + std::min(worthwhile, 3 * segment_bytes_)
           : live / 2 + worthwhile;
   // Copies take room until a snapshot frees their originals.
-  const uint64_t enough =
-      policy.is_short_of_room
-          ? std::clamp(policy.free_bytes, 2 * segment_bytes_, 8 * worthwhile)
-          : 8 * worthwhile;
+  const uint64_t enough = policy.is_short_of_room
+                              ? std::clamp(policy.free_bytes / 4,
+                                           2 * segment_bytes_, 8 * worthwhile)
+                              : 8 * worthwhile;
   const bool cleans = dead > tolerated && usage_.freeable_bytes < enough;
   wants_snapshot_ = names_corrupted || usage_.freeable_bytes >= worthwhile ||
                     (policy.is_short_of_room && !cleans &&

@@ -456,6 +456,8 @@ void Engine::Compact(Index replicated) {
 
 void Engine::CompleteSnapshot(Effects& effects) {
   if (receiver_.IsActive()) InstallSnapshot(effects);
+  // A follower with a full disk does not answer, and would pin all since an old snapshot.
+  if (shed_index_ > node_.log.entries().base()) sender_.CancelIfUnanswered();
   Compact(node_.compactor.replicated_index());
   effects.discard_before = snapshotter_.FirstNeededRecord();
   effects.snapshots_before = snapshotter_.FirstNeededRun();

@@ -54,6 +54,9 @@ class SnapshotSender {
   void CancelTo(NodeId peer) {
     if (follower_ == peer) Cancel();
   }
+  void CancelIfUnanswered() {
+    if (acknowledged_ == 0) Cancel();
+  }
   void Cancel() { follower_.reset(); }
 
   void Fields(auto& archive) {

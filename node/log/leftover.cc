@@ -9,12 +9,13 @@
 namespace distdb {
 
 bool MayBeLeftOver(const UniqueFd& file, absl::string_view magic) {
-  char block[4096];
+  char block[512];
   const ssize_t size = pread(file.get(), block, sizeof(block), 0);
   if (size < 0) return false;
   const absl::string_view found(block, static_cast<size_t>(size));
   return absl::StartsWith(found, magic) ||
-         found.find_first_not_of('\0') == absl::string_view::npos;
+         absl::StartsWith(magic,
+                          found.substr(0, found.find_last_not_of('\0') + 1));
 }
 
 }  // namespace distdb

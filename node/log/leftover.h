@@ -9,8 +9,8 @@
 
 namespace distdb {
 
-// Whether the file is empty, begins with `magic`, or has zeros in the place of its first
-// block, as after a power cut. False where it cannot be read.
+// Whether the file begins with `magic`, or its first sector has only a start of that and zeros,
+// as after a power cut or a short write. False where it cannot be read.
 bool MayBeLeftOver(const UniqueFd& file, absl::string_view magic);
 
 }  // namespace distdb

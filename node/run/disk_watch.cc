@@ -50,7 +50,7 @@ void DiskWatch::Turn() {
   // A fast writer could fill the disk within kInterval.
   const SegmentedLog& log = driver_.log();
   const bool has_grown =
-      look_at_ != kNever && holds_values() &&
+      look_at_ != kNever && log.has_values() &&
       log.position() - looked_at_position_ > log.segment_bytes();
   if (now >= look_at_ || has_grown) Look();
 }
@@ -97,6 +97,7 @@ void DiskWatch::OnLooked() {
   const uint64_t needed = spare + driver_.replica().SnapshotBytesMax() +
                           driver_.replica().config().snapshot_log_bytes;
   const bool is_nearly_full = free_bytes_.has_value() && *free_bytes_ < needed;
+  is_filling_ = free_bytes_.has_value() && *free_bytes_ < 2 * needed;
   if (is_nearly_full == is_nearly_full_) return;
   is_nearly_full_ = is_nearly_full;
   if (!is_nearly_full) {

@@ -52,6 +52,8 @@ class DiskWatch {
   bool is_nearly_full() const {
     return is_nearly_full_ || driver_.log().is_on_reserve();
   }
+  // It has less than twice the margin left.
+  bool is_filling() const { return is_filling_ || is_nearly_full(); }
   bool holds_values() const { return driver_.log().HasManyValues(); }
   // Whether writes that add data must be refused, so that deletes still fit.
   bool is_short() const {
@@ -72,6 +74,7 @@ class DiskWatch {
   bool hangs_ = false;
   Time late_since_ = kNever;  // Since when its answer is known to be overdue.
   bool is_nearly_full_ = false;
+  bool is_filling_ = false;
   std::optional<uint64_t> free_bytes_;
   Time look_at_;  // When to look next; kNever while it looks.
   Time looks_since_ = kNever;

@@ -295,5 +295,14 @@ TEST_F(FileRecorderTest, BeginsAgainAfterAPowerCut) {
   }
 }
 
+TEST_F(FileRecorderTest, BeginsAgainAfterATornFirstWrite) {
+  for (const std::string& left : {std::string(512, '\0') + "a later sector",
+                                  std::string(kRecordingMagic.substr(0, 3))}) {
+    std::ofstream(Path()) << left;
+    EXPECT_TRUE(Begin(1 << 20, 2).ok());
+    recorder_.reset();
+  }
+}
+
 }  // namespace
 }  // namespace distdb

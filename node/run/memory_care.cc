@@ -84,7 +84,8 @@ void MemoryCare::ShedRetained() {
       MemoryOf{.used = heap_.bytes(), .max = max()}.percent();
   // A member without a working disk may lag for long, and must not stop the writes of all.
   const bool sheds =
-      !stalled_.empty() && percent >= kShedPercent && retained > max() / 16 &&
+      !stalled_.empty() && percent >= kShedPercent &&
+      retained > max() / (percent < kMemoryHighPercent ? 4 : 16) &&
       (RowOf(replica.config().mode).commands & kMayTransact) != 0;
   sheds_since_ = sheds && retained >= shed_bytes_ / 2
                      ? std::min(sheds_since_, now)

@@ -79,7 +79,8 @@ bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
            driver_.BytesSinceSnapshot() + stored_bytes_ >
                snapshot_bytes + segment / 2;
   }
-  if (IsShort() && log.has_values()) return recent > 2 * needed;
+  if (IsShort() && (RowOf(replica.config().mode).commands & kMayTransact) != 0)
+    return recent > 2 * needed;
   const uint64_t usual =
       replica.config().snapshot_log_bytes + snapshot_bytes + segment;
   return usage.live_bytes > usual && recent > 7 * usual + needed;

@@ -50,9 +50,8 @@ class SpaceReclaimer {
     uint64_t data_bytes = 0;
   };
 
-  bool IsShort() const {
-    return disk_.is_nearly_full() || driver_.disk_is_full();
-  }
+  // This begins before writes are refused, so that dead space alone never causes that.
+  bool IsShort() const { return disk_.is_filling() || driver_.disk_is_full(); }
   bool WantsSnapshot(uint64_t snapshot_bytes) const;
   void RequestSnapshot(Time now, uint64_t snapshot_bytes);
   uint64_t DataBytes() const;
