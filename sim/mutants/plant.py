@@ -336,7 +336,7 @@ def misfits(root: Path, folder: str, patched: tuple[str, ...]) -> Iterator[str]:
 def check() -> None:
     root = Path(__file__).resolve().parent.parent.parent
     wrong = [*misfits(root, "sim/mutants", ("core/",)),
-             *misfits(root, "node/sim/mutants", ("net/", "node/"))]
+             *misfits(root, "node/sim/mutants", ("core/", "net/", "node/"))]
     if wrong:
         raise Refused("\n".join(wrong))
 
