@@ -38,6 +38,7 @@
 #ifndef DISTDB_CORE_LOG_SEGMENTED_LOG_H_
 #define DISTDB_CORE_LOG_SEGMENTED_LOG_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -119,10 +120,12 @@ class SegmentedLog final : public ValueLog {
                  [](absl::Span<const Value>) { return false; });
   // See ValueSegments::Evict. Returns how many files it will remove.
   size_t Evict(uint64_t bytes);
-  // Whether the disk limits the data, and not memory alone.
-  bool HasManyValues() const {
-    return values_.usage().retired_bytes > 4 * segment_bytes_;
+  // At least what stored values keep on disk, as of the last Review.
+  uint64_t ValueBytes() const {
+    return std::max(values_.usage().retired_bytes, values_.usage().live_bytes);
   }
+  // Whether the disk limits the data, and not memory alone.
+  bool HasManyValues() const { return ValueBytes() > 4 * segment_bytes_; }
   const ValueSegments& values() const { return values_; }
   // Whether it has ever held a stored value.
   bool has_values() const { return has_values_; }

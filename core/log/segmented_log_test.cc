@@ -371,6 +371,8 @@ TEST_F(SegmentedLogTest, RefusesALogThatHasBeenEmptied) {
       std::string(status.message()),
       HasSubstr(absl::StrCat(kFirstPath,
                              ": truncated segment header: 0 of 60 bytes; "
+                             "first save what is intact with `distdb backup "
+                             "FILE --data_dir=DIR --skip_damaged`. Then, "
                              "to recover from the other nodes, move the files "
                              "log* out of data_dir")));
 }

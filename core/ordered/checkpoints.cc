@@ -101,6 +101,7 @@ void Checkpoints::Abort() {
 
 void Checkpoints::FreeSpace(bool is_short) {
   if (is_short) short_until_ = node_.now + CheckpointRequests::kPeriod;
+  CompactLog();
   const bool member_lags =
       (node_.others() & node_.peers.up()) != node_.others() ||
       replicated_index() < latest_index();
@@ -129,8 +130,8 @@ void Checkpoints::Start(const State& state, bool is_local, Effects& effects) {
   is_due_ = false;
   const sequence::Log& entries = log_.entries();
   // Otherwise the earlier entries would stay on disk until one more checkpoint.
-  sheds_ =
-      node_.now < short_until_ && (!is_local || !node_.configuration.IsVoter());
+  sheds_ = node_.now < short_until_ && (!is_local || writer_.IsMakingRoom() ||
+                                        !node_.configuration.IsVoter());
   const CheckpointHeader header{
       .state = state,
       .base = transfer_.IsWriting() || sheds_
@@ -206,7 +207,7 @@ bool Checkpoints::NoteDurable(const Record& record) {
   if (is_complete) {
     shed_index_ = sheds_ ? latest_index() : 0;
     pinned_ = compactor_.pinned();
-    discarded_ = Token(0);
+    discarded_ = {};
     // Nobody downloads the checkpoints of a node that does not vote.
     if (!node_.configuration.IsVoter()) store_.SetStable(shed_index_);
   }
@@ -384,12 +385,16 @@ void Checkpoints::CompactLog() {
 }
 
 void Checkpoints::DiscardRecords(Effects& effects) {
-  // Entries in memory may be read from their records.
-  if (empty() || pinned_ == Token(0) || log_.entries().base() < shed_index_)
-    return;
-  const Token before = std::min(writer_.begin(), store_.begin());
-  if (std::exchange(discarded_, before) == before) return;
+  if (empty() || pinned_ == Token(0)) return;
+  const sequence::Log& entries = log_.entries();
+  Token before = std::min(writer_.begin(), store_.begin());
+  const std::pair state(before, entries.base() >= shed_index_);
+  if (std::exchange(discarded_, state) == state) return;
   effects.snapshots_before = before;
+  // Entries in memory may be read from their records.
+  for (Index i = entries.base() + 1;
+       i <= std::min(shed_index_, entries.durable()); ++i)
+    before = std::min(before, entries.RecordOf(i));
   effects.discard_before = std::min(before, pinned_);
 }
 

@@ -27,6 +27,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "absl/strings/string_view.h"
 #include "core/effects.h"
@@ -165,8 +166,8 @@ class Checkpoints {
   // from it needs.
   Index shed_index_ = 0;
   Token pinned_;
-  Token
-      discarded_;  // The last Effects::snapshots_before since that checkpoint.
+  // The oldest checkpoint, and whether that index was compacted, at the last discard since then.
+  std::pair<Token, bool> discarded_;
   // The checkpoint being written.
   bool sheds_ = false;
   Checkpoint writing_;

@@ -54,6 +54,8 @@ Index StateTransfer::MaybeStart(Effects& effects, bool is_following) {
     return 0;
   }
   if (node_.log.Has(state->place)) return best->index;
+  if (node_.wal.journal().IsBackedUp())
+    return 0;  // It would only pin that checkpoint.
   if (is_following && WaitForEntries(best->index)) return 0;
   download_ = {.attestation = *best, .state = *state};
   // The first source may have held up the last attempt until the others dropped its checkpoint.

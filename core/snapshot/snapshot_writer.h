@@ -74,7 +74,9 @@ class SnapshotWriter {
   // Makes one due, however little was written since the last one.
   void Want() { pace_.Want(); }
   // The same for one that is known to free space, so that it may use the reserve of a full disk.
-  void WantSpace() { pace_.Want(/*is_urgent=*/journal_.full()); }
+  void WantSpace() {
+    if (!IsMakingRoom()) pace_.Want(/*is_urgent=*/journal_.full());
+  }
   // What the next ones say; see Replicator::SetDoubtful. Once nothing is in doubt any
   // more, one is due: the last one says that all keys are, and so would each start.
   void SetDoubtful(bool is_doubtful) {

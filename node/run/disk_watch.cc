@@ -90,8 +90,7 @@ void DiskWatch::OnLooked() {
   const SegmentedLog& log = driver_.log();
   // Some of the spare segments are in the reserve.
   const uint64_t spare =
-      std::min(kSpareSegments * log.segment_bytes(),
-               log.values().usage().retired_bytes) -
+      std::min(kSpareSegments * log.segment_bytes(), log.ValueBytes()) -
       (holds_values() ? SegmentedLog::kBorrowedSegments * log.segment_bytes()
                       : 0);
   const uint64_t needed = spare + driver_.replica().SnapshotBytesMax() +

@@ -68,12 +68,14 @@ void Driver::Mend(uint64_t segment, const std::string& why) {
   Handle(LoadFailed{Token(0), why});
 }
 
+bool Driver::HasLogOrder() const {
+  return (RowOf(replica_->config().mode).commands & kMayTransact) != 0;
+}
+
 void Driver::RequestSnapshot(bool is_short, const std::string& why) {
-  const bool has_log_order =
-      (RowOf(replica_->config().mode).commands & kMayTransact) != 0;
   const Token token =
       is_short ? LoadFailed::kShortOfSpace : LoadFailed::kFreeSpace;
-  Handle(LoadFailed{has_log_order ? token : Token(0), why});
+  Handle(LoadFailed{HasLogOrder() ? token : Token(0), why});
 }
 
 absl::Status Driver::FinishTurn() {
@@ -124,9 +126,11 @@ uint64_t Driver::StoreBytes() const {
 SegmentedLog::Room Driver::RoomForSnapshots() const {
   const uint64_t by_log = replica_->SnapshotBytesMax();
   // With few values, the first refusal makes the replica write a snapshot if that frees space.
+  // But in mode ordered that may first need a request through the log.
   return {.snapshot_bytes = by_log == 0 ? 0 : std::max(by_log, StoreBytes()),
           .give_up = replica_->IsMakingRoom(),
-          .may_borrow = log_->HasManyValues() || disk_full_};
+          .may_borrow = log_->HasManyValues() || disk_full_ ||
+                        replica_->config().mode == Mode::kOrdered};
 }
 
 void Driver::TellTime() {
@@ -325,7 +329,11 @@ void Driver::Refuse(Token first, const std::string& why) {
   if (!disk_full_) host_->OnDisk(why);
   disk_full_ = true;
   held_.Refuse(first);
+  const bool was_making_room = replica_->IsMakingRoom();
   Step(PersistFailed{first, why});
+  // The snapshot that gets the reserve must free what lagging members would pin.
+  if (!was_making_room && replica_->IsMakingRoom() && HasLogOrder())
+    Step(LoadFailed{LoadFailed::kShortOfSpace, why});
 }
 
 void Driver::Release() {

@@ -161,6 +161,8 @@ class Driver {
   const Replica& replica() const { return *replica_; }
   const SegmentedLog& log() const { return *log_; }
   SegmentedLog& log() { return *log_; }
+  // Whether the mode orders all writes in one log.
+  bool HasLogOrder() const;
   const DriverStats& stats() const { return stats_; }
   size_t writes_pending() const { return writes_.size(); }
   // When the sync under way began; kNever: there is none.

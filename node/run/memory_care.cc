@@ -9,7 +9,6 @@
 #include "core/config.h"
 #include "core/etcd/apply.h"
 #include "core/event.h"
-#include "core/modes.h"
 #include "core/out_of_memory.h"
 #include "core/types.h"
 #include "node/status/hazards.h"
@@ -86,7 +85,7 @@ void MemoryCare::ShedRetained() {
   const bool sheds =
       !stalled_.empty() && percent >= kShedPercent &&
       retained > max() / (percent < kMemoryHighPercent ? 4 : 16) &&
-      (RowOf(replica.config().mode).commands & kMayTransact) != 0;
+      driver_->HasLogOrder();
   sheds_since_ = sheds && retained >= shed_bytes_ / 2
                      ? std::min(sheds_since_, now)
                      : kNever;

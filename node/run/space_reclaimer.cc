@@ -37,7 +37,10 @@ void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
 }
 
 void SpaceReclaimer::Turn(Time now) {
-  if (now < due_at_) return;
+  // A fast writer could fill a small disk within a second.
+  if (now < due_at_ &&
+      driver_.log().position() < position_ + driver_.log().segment_bytes())
+    return;
   due_at_ = now + kSecond;
   if (driver_.replica().IsApplying()) return;
   SegmentedLog& log = driver_.log();
@@ -79,8 +82,7 @@ bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
            driver_.BytesSinceSnapshot() + stored_bytes_ >
                snapshot_bytes + segment / 2;
   }
-  if (IsShort() && (RowOf(replica.config().mode).commands & kMayTransact) != 0)
-    return recent > 2 * needed;
+  if (IsShort() && driver_.HasLogOrder()) return recent > 2 * needed;
   const uint64_t usual =
       replica.config().snapshot_log_bytes + snapshot_bytes + segment;
   return usage.live_bytes > usual && recent > 7 * usual + needed;
@@ -108,8 +110,7 @@ std::optional<uint64_t> SpaceReclaimer::IntactDataBytes() const {
   const Replica& replica = driver_.replica();
   // The log counts its values in the first Turn.
   if (!snapshot_at_.has_value() || driver_.log().HasDamaged() ||
-      replica.IsApplying() ||
-      (RowOf(replica.config().mode).commands & kMayTransact) == 0)
+      replica.IsApplying() || !driver_.HasLogOrder())
     return std::nullopt;
   return DataBytes();
 }

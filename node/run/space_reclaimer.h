@@ -70,7 +70,7 @@ class SpaceReclaimer {
   uint64_t freeable_bytes_ = 0;  // At that time,
   uint64_t snapshot_bytes_ = 0;  // as is this.
   std::map<NodeId, Report> reports_;
-  uint64_t position_ = 0;  // Of the log, a second ago.
+  uint64_t position_ = 0;  // Of the log, at the last look.
   int stuck_seconds_ = 0;  // While there were sources.
   // The last snapshot that it has noticed, and the size of the store then.
   std::optional<Time> snapshot_at_;
