@@ -96,7 +96,6 @@ void SegmentedLog::Add(const Record& record) {
   DISTDB_CHECK(record.token > last(), "records come in order of their tokens");
   if (record.payload.values().empty()) return AddFrame(record);
   AddFrame(AsIndex(record));
-  pending_index_bytes_ += frames_.back().size;
 }
 
 void SegmentedLog::AddFrame(const Record& record) {
@@ -105,6 +104,9 @@ void SegmentedLog::AddFrame(const Record& record) {
   frames_.push_back({record.token, position,
                      static_cast<uint32_t>(end() - position),
                      static_cast<uint32_t>(record.payload.size())});
+  if (record.kind == RecordKind::kIndex ||
+      record.kind == RecordKind::kSnapshotEntries)
+    pending_index_bytes_ += frames_.back().size;
 }
 
 // --- Stored values ---

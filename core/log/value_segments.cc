@@ -193,8 +193,8 @@ std::vector<uint64_t> ValueSegments::Review(const Policy& policy) {
 
 // The few values that were written during a snapshot would keep it on disk after the next one.
 bool ValueSegments::IsMostlyIndex(const Segment& segment) const {
-  return segment.index_bytes > segment_bytes_ / 2 &&
-         segment.live_bytes < segment.index_bytes / 2 &&
+  return segment.index_bytes > segment_bytes_ / 3 &&
+         segment.live_bytes < segment.index_bytes &&
          segment.header.number != segments_.rbegin()->first;
 }
 

@@ -76,7 +76,7 @@ class ValueSegments final : public Value::Source {
   }
   // Reads ahead those that are in the page cache, and returns where the others lie.
   std::vector<ValueExtent> ReadCached(absl::Span<const Value> values);
-  // An INDEX record of that size lies at this position.
+  // Runs of a snapshot of that size lie at this position.
   void NoteIndex(uint64_t position, uint64_t size) {
     SegmentAt(position).index_bytes += size;
   }

@@ -13,6 +13,7 @@ import re
 import socket
 import struct
 import unittest
+import urllib.error
 import urllib.request
 
 from etcd_servers import Distdb
@@ -240,6 +241,30 @@ class SalvageTest(unittest.TestCase):
                 'backup', str(cluster.folder / 'etcd'), '--format=etcd', SKIP))
         self.assertEqual(saved.values, {'b': value_of('b')})
         self.assertIn('Missing: key "a"', saved.report)
+
+    def test_the_status_names_damaged_keys_only_to_who_may_read_them(self):
+        cluster = self.enterContext(Cluster())
+        cluster.redis(*(f'SET secret{i} {value_of(f"secret{i}")}' for i in range(10)))
+
+        def status(user):
+            with socket.create_connection(('127.0.0.1', cluster.base), PATIENCE) as link:
+                link.sendall(f'AUTH {user} password\r\nDISTDB.STATUS\r\nQUIT\r\n'.encode())
+                return link.makefile().read()
+
+        with contextlib.ExitStack() as stack:
+            urllib.request.urlopen(cluster.urls[0] + '/readyz').close()
+            for i in range(10):
+                stack.enter_context(cluster.damaged_value(f'secret{i}'))
+            cluster.online(SKIP)
+            with self.assertRaisesRegex(urllib.error.HTTPError, '503'):
+                urllib.request.urlopen(cluster.urls[0] + '/readyz')
+            for user in 'root', 'guest':
+                cluster.etcd('auth/user/add', name=user, password='password')
+            cluster.etcd('auth/user/grant', user='root', role='root')
+            cluster.etcd('auth/enable')
+            self.assertRegex(status('root'), 'keys_damaged: "secret0"')
+            self.assertIn('values_damaged: 10', status('guest'))
+            self.assertNotIn('secret', status('guest') + status('nobody'))
 
     def test_writes_that_may_depend_on_a_lost_entry_are_named(self):
         cluster = self.enterContext(Cluster(nodes=3))

@@ -42,6 +42,11 @@ class FakeBackend : public Backend {
   void Abandon(ClientId /*client*/, Duration waited) override {
     abandons_after = std::min(abandons_after, waited);
   }
+  void AppendValuesOf(const Command& command,
+                      std::vector<Value>&) const override {
+    if (const Get* const get = std::get_if<Get>(&command))
+      prefetched_keys.push_back(get->key);
+  }
   bool IsBacklogged() const override { return is_backlogged; }
   bool MayTransact() const override { return transacts; }
   Arrivals* arrivals() override { return &key_arrivals; }
@@ -77,6 +82,7 @@ class FakeBackend : public Backend {
   std::deque<Pending> pending;
   size_t pending_max = 0;
   Duration abandons_after = kNever.value();
+  mutable std::vector<std::string> prefetched_keys;
   bool is_backlogged = false;
   std::map<std::string, std::string> map;
   absl::Status status;  // Of every reply.

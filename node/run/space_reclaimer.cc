@@ -62,6 +62,15 @@ void SpaceReclaimer::Turn(Time now) {
   MakeRoomToCatchUp(now);
 }
 
+uint64_t SpaceReclaimer::RecentBytes() const {
+  return driver_.log().bytes() - driver_.log().values().usage().retired_bytes;
+}
+
+bool SpaceReclaimer::IsShort() const {
+  return disk_.is_filling() || driver_.disk_is_full() ||
+         RecentBytes() > disk_.free_bytes().value_or(UINT64_MAX);
+}
+
 bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
   const SegmentedLog& log = driver_.log();
   const Replica& replica = driver_.replica();
@@ -72,8 +81,8 @@ bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
   if (log.values().WantsSnapshot()) return true;
   const ValueSegments::Usage& usage = log.values().usage();
   const uint64_t segment = log.segment_bytes();
-  // What a restart reads. No local snapshot frees what an unfinished transfer has fetched.
-  const uint64_t recent = log.bytes() - usage.retired_bytes;
+  const uint64_t recent = RecentBytes();
+  // No local snapshot frees what an unfinished transfer has fetched.
   const uint64_t needed =
       snapshot_bytes + segment + 2 * replica.TransferBytes();
   if (log.is_on_reserve() || driver_.disk_is_full()) {

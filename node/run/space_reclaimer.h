@@ -51,7 +51,9 @@ class SpaceReclaimer {
   };
 
   // This begins before writes are refused, so that dead space alone never causes that.
-  bool IsShort() const { return disk_.is_filling() || driver_.disk_is_full(); }
+  bool IsShort() const;
+  // Of the segments that are not retired, which a restart reads.
+  uint64_t RecentBytes() const;
   bool WantsSnapshot(uint64_t snapshot_bytes) const;
   void RequestSnapshot(Time now, uint64_t snapshot_bytes);
   uint64_t DataBytes() const;

@@ -23,6 +23,12 @@ constexpr size_t kLargeDataBytes = 17 << 20;
 // A node looks at its free space every 5 s.
 constexpr Duration kNoticeTime = 7 * kSecond;
 
+// These stay in memory, so a snapshot takes as much space as the data.
+constexpr size_t kShortValueBytes = 380;
+bool HasShortValues(const Dice& dice) {
+  return dice.For("short values").OneIn(4);
+}
+
 uint64_t SegmentBytesOf(const Node& node) {
   uint64_t bytes = 0;
   for (const std::string& file : LogFilesOf(node)) {
@@ -84,8 +90,10 @@ void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
   host::Host& host = *host::Host::Current();
   RestartInTurn(cluster, dice);
   const Node& server = cluster.PickServer(dice);
-  DataSet data(plan, server, dice.OneOf<size_t>({4'000, 10'000}), Own().space,
-               &story);
+  const auto long_bytes = dice.OneOf<size_t>({4'000, 10'000});
+  DataSet data(plan, server,
+               HasShortValues(dice) ? kShortValueBytes : long_bytes,
+               Own().space, &story);
   const auto is_running = [](const Node& node) { return node.holds == 0; };
   for (const Node* const node : cluster.Nodes()) AwaitWriteAt(*node, data);
   for (int down = dice.OneIn(3) ? 0 : RowOf(plan.mode).faults_max(plan.voters);
@@ -130,13 +138,18 @@ void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
 void FillOneDiskAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
                          Story& story) {
   host::Host& host = *host::Host::Current();
-  const Node& full = cluster.PickServer(dice);
+  Node& full = cluster.PickServer(dice);
   const Node& server =
       *cluster.Pick(dice, [&](const Node& each) { return &each != &full; });
   const bool is_large = dice.OneIn(3);
   const bool misses_most = is_large && dice.OneIn(3);
-  DataSet data(plan, server, is_large ? 120'000 : 10'000, Own().one_disk,
-               &story);
+  // Without stored values it has nothing to evict.
+  full.may_start_over = !is_large && HasShortValues(dice);
+  DataSet data(plan, server,
+               is_large              ? 120'000
+               : full.may_start_over ? kShortValueBytes
+                                     : 10'000,
+               Own().one_disk, &story);
   Operator(plan, &cluster, &host, &story)
       .Insist({"retention", "--max_size=1GiB", "--max_age=24h"});
   const int64_t first_revision = data.Revision();
