@@ -286,6 +286,15 @@ uint64_t SegmentedLog::LeastReserve(const Room& room) const {
              : for_snapshot;
 }
 
+// However short the reserve is, deletes must fit, and they shrink the next snapshot.
+bool SegmentedLog::MayOverdraw(const Room& room) const {
+  if (!room.may_borrow || first_pending() == Token(0)) return false;
+  if (HasManyValues())
+    return overdrawn_bytes_ == 0 && pending_.size() <= kSmallWriteBytes;
+  return overdrawn_bytes_ == 0 ||
+         overdrawn_bytes_ + segment_bytes_ <= room.snapshot_bytes / 8;
+}
+
 void SegmentedLog::RefillReserve(const Room& room) {
   if ((!is_on_reserve_ && !has_given_up_) || room.give_up) return;
   const uint64_t full = FullReserve(room);
@@ -293,7 +302,8 @@ void SegmentedLog::RefillReserve(const Room& room) {
     if (!reserve_.Keep(std::min(full, reserve_.bytes() + segment_bytes_)).ok())
       return;
   }
-  is_on_reserve_ = has_given_up_ = has_used_last_resort_ = false;
+  is_on_reserve_ = has_given_up_ = false;
+  overdrawn_bytes_ = 0;
 }
 
 absl::Status SegmentedLog::WriteToLast() {
@@ -327,19 +337,14 @@ absl::Status SegmentedLog::WriteToNew(const Room& room) {
   if (room.give_up) return BeginSegment();
   const uint64_t before = reserve_.bytes();
   const uint64_t full = FullReserve(room);
-  // However short the reserve is, deletes get one segment between two snapshots.
-  const bool is_last_resort =
-      room.may_borrow && !has_used_last_resort_ &&
-      first_pending() != Token(0) &&
-      (!HasManyValues() || pending_.size() <= kSmallWriteBytes);
-  const uint64_t least = is_last_resort ? 0 : LeastReserve(room);
+  const uint64_t least = MayOverdraw(room) ? 0 : LeastReserve(room);
   for (uint64_t kept = full;; kept -= segment_bytes_) {
     absl::Status status = reserve_.Keep(kept);
     if (status.ok()) status = BeginSegment();
     if (status.ok()) {
       is_on_reserve_ = kept < full;
-      has_used_last_resort_ = is_on_reserve_ && (has_used_last_resort_ ||
-                                                 kept < LeastReserve(room));
+      if (!is_on_reserve_) overdrawn_bytes_ = 0;
+      if (kept < LeastReserve(room)) overdrawn_bytes_ += file_size_;
     }
     if (!absl::IsResourceExhausted(status)) return status;
     if (kept > least) continue;
@@ -379,7 +384,7 @@ absl::Status SegmentedLog::BeginSegment() {
 }
 
 void SegmentedLog::Discard(Token before, Token snapshots_before) {
-  has_used_last_resort_ = false;
+  overdrawn_bytes_ = 0;
   values_.DropRunsBefore(snapshots_before);
   Review(policy_);
   const auto needed = std::lower_bound(

@@ -249,6 +249,8 @@ class SegmentedLog final : public ValueLog {
   uint64_t FullReserve(const Room& room) const;
   // How much of it the pending write must leave.
   uint64_t LeastReserve(const Room& room) const;
+  // Whether it may leave even less.
+  bool MayOverdraw(const Room& room) const;
   // OK, too, where there is no room for it: then it lags.
   absl::Status SetMark(uint64_t first, uint64_t synced,
                        bool makes_room = false);
@@ -262,9 +264,9 @@ class SegmentedLog final : public ValueLog {
   const uint64_t segment_bytes_;
   LogReserve reserve_;
   bool is_on_reserve_ = false;
-  bool has_used_last_resort_ = false;
-  bool has_given_up_ = false;  // Since the reserve was last full.
-  bool has_evicted_ = false;   // Since all values could last be read.
+  uint64_t overdrawn_bytes_ = 0;  // Since the last snapshot.
+  bool has_given_up_ = false;     // Since the reserve was last full.
+  bool has_evicted_ = false;      // Since all values could last be read.
   std::deque<SegmentHeader> segments_;
   std::unique_ptr<File> file_;  // Of the last one.
   uint64_t file_size_;

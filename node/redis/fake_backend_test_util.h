@@ -47,6 +47,7 @@ class FakeBackend : public Backend {
     if (const Get* const get = std::get_if<Get>(&command))
       prefetched_keys.push_back(get->key);
   }
+  const Store* store() const override { return script_store; }
   bool IsBacklogged() const override { return is_backlogged; }
   bool MayTransact() const override { return transacts; }
   Arrivals* arrivals() override { return &key_arrivals; }
@@ -82,6 +83,7 @@ class FakeBackend : public Backend {
   std::deque<Pending> pending;
   size_t pending_max = 0;
   Duration abandons_after = kNever.value();
+  const Store* script_store = nullptr;
   mutable std::vector<std::string> prefetched_keys;
   bool is_backlogged = false;
   std::map<std::string, std::string> map;

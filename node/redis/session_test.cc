@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
+#include "core/store/store.h"
 #include "gtest/gtest.h"
 #include "node/api/user_source.h"
 #include "node/redis/server_test_util.h"
@@ -86,6 +87,18 @@ TEST_F(LaggingSessionTest, AQueuedReconfigurationIsDiscardedIfTheWaitFails) {
   outcome_ = absl::UnavailableError("it lags");
   EXPECT_EQ(Call(client_, {"EXEC"}), "-UNAVAILABLE it lags");
   EXPECT_TRUE(absl::StrContains(Call(client_, {"EXEC"}), "without MULTI"));
+}
+
+using SessionTest = RespServerTest;
+
+TEST_F(SessionTest, PrefetchesTheKeysThatAScriptDeclares) {
+  const Store store;
+  backend_.transacts = true;
+  backend_.script_store = &store;
+  StartServer();
+  Connection client = Connect();
+  EXPECT_EQ(Call(client, {"EVAL", "return 1", "2", "a", "b", "c"}), ":1");
+  EXPECT_EQ(backend_.prefetched_keys, (std::vector<std::string>{"a", "b"}));
 }
 
 }  // namespace
