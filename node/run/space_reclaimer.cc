@@ -58,6 +58,8 @@ void SpaceReclaimer::Turn(Time now) {
     RequestSnapshot(now, snapshot_bytes);
   } else {
     pause_ = kSnapshotPauseMin;
+    peak_data_bytes_ =
+        HasShrunk() ? DataBytes() : std::max(peak_data_bytes_, DataBytes());
   }
   MakeRoomToCatchUp(now);
 }
@@ -69,6 +71,11 @@ uint64_t SpaceReclaimer::RecentBytes() const {
 bool SpaceReclaimer::IsShort() const {
   return disk_.is_filling() || driver_.disk_is_full() ||
          RecentBytes() > disk_.free_bytes().value_or(UINT64_MAX);
+}
+
+bool SpaceReclaimer::HasShrunk() const {
+  return 2 * DataBytes() + driver_.replica().config().snapshot_log_bytes <
+         peak_data_bytes_;
 }
 
 bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
@@ -91,7 +98,8 @@ bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
            driver_.BytesSinceSnapshot() + stored_bytes_ >
                snapshot_bytes + segment / 2;
   }
-  if (IsShort() && driver_.HasLogOrder()) return recent > 2 * needed;
+  if ((IsShort() || HasShrunk()) && driver_.HasLogOrder())
+    return recent > 2 * needed;
   const uint64_t usual =
       replica.config().snapshot_log_bytes + snapshot_bytes + segment;
   return usage.live_bytes > usual && recent > 7 * usual + needed;
@@ -108,7 +116,8 @@ void SpaceReclaimer::RequestSnapshot(Time now, uint64_t snapshot_bytes) {
   freeable_bytes_ = freeable;
   snapshot_bytes_ = snapshot_bytes;
   pause_ = std::clamp(2 * pause_, kSnapshotPauseMin, kSnapshotPauseMax);
-  driver_.RequestSnapshot(IsShort(), "a snapshot would free disk space");
+  driver_.RequestSnapshot(IsShort() || HasShrunk(),
+                          "a snapshot would free disk space");
 }
 
 uint64_t SpaceReclaimer::DataBytes() const {

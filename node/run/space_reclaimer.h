@@ -52,6 +52,8 @@ class SpaceReclaimer {
 
   // This begins before writes are refused, so that dead space alone never causes that.
   bool IsShort() const;
+  // Most data is gone, so a state transfer costs a lagging member less than the log would.
+  bool HasShrunk() const;
   // Of the segments that are not retired, which a restart reads.
   uint64_t RecentBytes() const;
   bool WantsSnapshot(uint64_t snapshot_bytes) const;
@@ -77,6 +79,8 @@ class SpaceReclaimer {
   // The last snapshot that it has noticed, and the size of the store then.
   std::optional<Time> snapshot_at_;
   uint64_t stored_bytes_ = 0;
+  uint64_t peak_data_bytes_ =
+      0;  // Since the log has last followed a shrinking.
 };
 
 }  // namespace distdb
