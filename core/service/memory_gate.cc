@@ -99,18 +99,13 @@ void MemoryGate::NoteRefused(const Command& command) {
   if (bytes <= max_ / 2) refused_bytes_ = bytes;
 }
 
-void MemoryGate::HearDisk(NodeId peer, const std::string& key,
-                          bool is_nearly_full) {
-  short_disks_.erase(peer);
-  if (is_nearly_full) short_disks_[peer] = key;
-}
-
 NodeSet MemoryGate::VotersShortOfDisk() const {
   NodeSet nodes = disk_.is_short ? NodeSet::Of(self_) : NodeSet();
-  for (const auto& [node, key] : short_disks_) {
-    if (quorum_->Counts(node, key)) nodes.Insert(node);
+  for (const auto& [node, report] : reports_) {
+    if (report.memory.is_short_of_disk && quorum_->Counts(node, report.key))
+      nodes.Insert(node);
   }
-  return disk_.holds_values || disk_.is_short ? nodes & voters_ : NodeSet();
+  return nodes & voters_;
 }
 
 bool MemoryGate::IsClusterShortOfDisk() const {
@@ -124,13 +119,13 @@ std::optional<NodeId> MemoryGate::ShortOfDisk() const {
   const auto is_heard = [this](NodeId node) {
     return node == self_ || reports_.contains(node);
   };
-  const NodeSet peers = VotersShortOfDisk().Where(is_heard);
+  const NodeSet peers = VotersShortOfDisk();
   if (peers.empty()) return std::nullopt;
-  // If those disks filled up, not even a delete could commit. But a Byzantine voter's word alone
-  // refuses nothing.
+  // If those disks filled up, not even a delete could commit. A Byzantine voter that is needed
+  // could also stop writes by its silence.
+  const int quorum = (voters_.size() + quorum_->size() - 1) / 2 + 1;
   const bool are_needed =
-      quorum_->size() == 1 &&
-      voters_.Where(is_heard).size() - peers.size() <= voters_.size() / 2;
+      voters_.Where(is_heard).size() - peers.size() < quorum;
   if (!are_needed && !IsClusterShortOfDisk()) return std::nullopt;
   return *peers.begin();
 }
@@ -232,7 +227,7 @@ std::optional<MemoryOf> MemoryGate::LeastBelieved(
   std::vector<MemoryOf> peers;
   peers.reserve(reports_.size());
   for (const auto& [node, report] : reports_) {
-    if (report.memory.is_stalled) continue;
+    if (!report.memory.limits_writes) continue;
     if (quorum_->Counts(node, report.key)) peers.push_back(report.memory);
   }
   if (std::ssize(peers) < quorum_->size()) return std::nullopt;

@@ -48,8 +48,8 @@ struct MemoryOf {
   NodeId node;
   uint64_t used = 0;
   uint64_t max = 0;
-  // Its disk takes no writes, so its memory holds entries that wait, and says nothing of the data.
-  bool is_stalled = false;
+  bool is_short_of_disk = false;  // See MemoryGate::Disk.
+  bool limits_writes = true;      // Whether its memory counts.
 
   uint64_t room() const { return max - (used < max ? used : max); }
   uint64_t percent() const { return max == 0 ? 100 : 100 * used / max; }
@@ -82,12 +82,7 @@ class MemoryGate {
 
   // `key` is the one that the link to that peer has proven.
   void Hear(const MemoryOf& peer, std::string key);
-  // Without Hear, this refuses no write, and counts only for Relief.
-  void HearDisk(NodeId peer, const std::string& key, bool is_nearly_full);
-  void Forget(NodeId peer) {
-    reports_.erase(peer);
-    short_disks_.erase(peer);
-  }
+  void Forget(NodeId peer) { reports_.erase(peer); }
 
   // The member with the least room of those that count. `used`: by this node.
   MemoryOf Tightest(uint64_t used) const;
@@ -163,7 +158,6 @@ class MemoryGate {
   const Store* store_;
   Disk disk_;
   NodeSet voters_;
-  membership::KeysByNode short_disks_;  // Of peers.
   size_t refused_bytes_ = 0;
   PendingCopies copies_;
   std::map<NodeId, Report> reports_;

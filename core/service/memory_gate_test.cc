@@ -328,11 +328,14 @@ TEST_F(FullStoreTest, OneShortDiskCompactsNothingAndRefusesOnlyItsOwnWrites) {
                     NodeSet::FirstN(4));
       for (const int peer : {1, 2, 3, 4})
         gate.Hear({NodeId(peer), 0, kMemory}, "key");
-      gate.HearDisk(NodeId(1), "key", !is_own);
-      gate.HearDisk(NodeId(4), "key", true);  // It does not vote.
+      gate.Hear({NodeId(1), 0, kMemory, !is_own}, "key");
+      gate.Hear({NodeId(4), 0, kMemory, true}, "key");  // It does not vote.
       EXPECT_EQ(gate.Admits(Put(1), 0), !is_own);
       EXPECT_FALSE(gate.Relief(0).has_value());
-      gate.HearDisk(NodeId(2), "key", true);
+      gate.Forget(NodeId(2));
+      EXPECT_FALSE(gate.Admits(Put(1), 0)) << "deletes need that disk now";
+      EXPECT_FALSE(gate.Relief(0).has_value());
+      gate.Hear({NodeId(2), 0, kMemory, true, /*limits_writes=*/false}, "key");
       EXPECT_FALSE(gate.Admits(Put(1), 0));
       EXPECT_TRUE(gate.Relief(0).has_value());
     }
@@ -352,7 +355,7 @@ TEST_F(FullStoreTest, OnAShortDiskACompactionNeedsNoWriteToFreeTheLastDelete) {
 
 TEST(MemoryGateTest, EntriesThatWaitForAPeersDiskRefuseNoWrite) {
   MemoryGate gate(kSelf, kLarge, &kAnyPeer);
-  gate.Hear({NodeId(1), kLarge, kLarge, /*is_stalled=*/true}, "key");
+  gate.Hear({NodeId(1), kLarge, kLarge, false, /*limits_writes=*/false}, "key");
   EXPECT_TRUE(gate.Admits(Put(1), 0));
 }
 

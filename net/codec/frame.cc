@@ -50,6 +50,7 @@ void Fill(const Ping& from, wire::Ping& to) {
   if (vitals.memory_max != 0) to.set_memory_max(vitals.memory_max);
   if (vitals.memory_used != 0) to.set_memory_used(vitals.memory_used);
   if (!vitals.http_url.empty()) to.set_http_url(vitals.http_url);
+  if (vitals.disk_is_on_reserve) to.set_disk_is_on_reserve(true);
   if (vitals.data_bytes.has_value()) to.set_data_bytes(*vitals.data_bytes);
   for (const StateMark& state : vitals.states) {
     to.add_states(state.position);
@@ -80,7 +81,8 @@ Ping ReadPing(const wire::Ping& from) {
                      .states = ReadStates(from),
                      .data_bytes = from.has_data_bytes()
                                        ? std::optional(from.data_bytes())
-                                       : std::nullopt}};
+                                       : std::nullopt,
+                     .disk_is_on_reserve = from.disk_is_on_reserve()}};
 }
 
 void Fill(const Handshake& from, wire::Handshake& to) {

@@ -35,6 +35,7 @@ struct Vitals {
   std::vector<StateMark> states;  // See core/state_marks.h.
   // The disk space that its data needs. Set in raft and ordered, if it can read all its values.
   std::optional<uint64_t> data_bytes;
+  bool disk_is_on_reserve = false;  // Only deletes and the like still fit.
 
   friend bool operator==(const Vitals&, const Vitals&) = default;
 };

@@ -293,6 +293,16 @@ class SalvageTest(unittest.TestCase):
         self.assertEqual(saved.values.keys() & {'a', 'b', 'c'}, {'c'})
         self.assertIn('Missing: key "b"', saved.report)
 
+    def test_a_node_that_was_killed_while_it_moved_its_log_aside_recovers(self):
+        cluster = self.enterContext(Cluster(nodes=3))
+        cluster.redis('SET a 1')
+        cluster.kill(0)
+        (cluster.directory / 'log.synced').rename(cluster.directory / 'log.abandoned')
+        cluster.start(0)
+        cluster.wait_for(0)
+        self.assertEqual(cluster.online().values, {'a': '1'})
+        self.assertFalse((cluster.directory / 'log.abandoned').exists())
+
     def test_a_moved_directory_needs_the_configuration_of_any_member(self):
         cluster = self.enterContext(Cluster(nodes=3))
         cluster.redis('SET a 1')

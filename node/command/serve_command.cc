@@ -209,6 +209,10 @@ int Serve(std::function<Message(NodeId to, const Message&)> lie,
     return std::move(now->credentials);
   };
   const std::string data_dir = options.config.data_dir();
+  if (IsLogAbandoned(data_dir)) {
+    if (const absl::Status moved = PutLogAside(data_dir); !moved.ok())
+      return Fail(kExitFailed, moved);
+  }
   SetCheckHandler(&StartAgainIfMemoryRots);
   std::unique_ptr<Node> node;
   absl::Status ended;

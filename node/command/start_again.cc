@@ -17,6 +17,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "core/log/log_recovery.h"
+#include "node/log/directory.h"
 
 namespace distdb {
 namespace {
@@ -55,6 +57,9 @@ absl::Status StartAgain() {
 
 namespace {
 
+// The name of the sync mark while the log is being moved.
+constexpr char kAbandonedMarkName[] = "log.abandoned";
+
 // Whether the disk has room for the log that replaces this one, and for its growth.
 bool HasRoomBeside(const std::filesystem::path& log) {
   uint64_t bytes = 0;
@@ -69,20 +74,42 @@ bool HasRoomBeside(const std::filesystem::path& log) {
 
 }  // namespace
 
+bool IsLogAbandoned(const std::string& data_dir) {
+  std::error_code error;
+  const std::filesystem::path folder(data_dir);
+  return std::filesystem::exists(folder / kAbandonedMarkName, error) &&
+         !std::filesystem::exists(folder / kSyncMarkName, error) && !error;
+}
+
 absl::Status PutLogAside(const std::string& data_dir) {
   namespace fs = std::filesystem;
   const fs::path aside = fs::path(data_dir) / "differs";
   std::error_code error;
-  fs::remove_all(aside, error);
+  const fs::path marker = fs::path(data_dir) / kAbandonedMarkName;
+  if (!IsLogAbandoned(data_dir)) {
+    fs::remove_all(aside, error);
+    fs::rename(fs::path(data_dir) / kSyncMarkName, marker, error);
+    if (absl::Status synced = SyncFolder(data_dir); !synced.ok()) return synced;
+  }
   std::vector<fs::path> files;
   for (fs::directory_iterator it(data_dir, error), end; !error && it != end;
        it.increment(error)) {
     const std::string name = it->path().filename();
-    if (absl::StartsWith(name, "log")) files.push_back(it->path());
+    if (absl::StartsWith(name, "log") && it->path() != marker)
+      files.push_back(it->path());
   }
-  if (!error) fs::create_directory(aside, error);
+  if (!error && IsLogAbandoned(data_dir)) files.push_back(marker);
+  std::error_code no_room;
+  fs::create_directory(aside, no_room);
   for (const fs::path& file : files) {
-    if (!error) fs::rename(file, aside / file.filename(), error);
+    if (error) break;
+    if (file == marker) {
+      if (absl::Status synced = SyncFolder(data_dir); !synced.ok())
+        return synced;
+    }
+    fs::rename(file, aside / (file == marker ? kSyncMarkName : file.filename()),
+               no_room);
+    if (no_room) fs::remove(file, error);
   }
   if (!error && !HasRoomBeside(aside)) fs::remove_all(aside, error);
   if (!error) return absl::OkStatus();

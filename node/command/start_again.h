@@ -17,6 +17,8 @@ absl::Status StartAgain();
 // Moves the log in a node's folder to the subfolder "differs", in place of what is there.
 // Deletes it instead if the disk would lack room for the state transfer.
 absl::Status PutLogAside(const std::string& data_dir);
+// Whether that was interrupted, and must be repeated.
+bool IsLogAbandoned(const std::string& data_dir);
 
 }  // namespace distdb
 

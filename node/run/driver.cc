@@ -65,6 +65,9 @@ void Driver::Mend(uint64_t segment, const std::string& why) {
   log_->Leave(segment);
   log_->values().NoteCorrupted(segment);
   mend_after_ = log_->last();
+  // A lone node would otherwise keep its last entries until the next heartbeat.
+  if (replica_->Members().size() == 1)
+    return RequestSnapshot(/*is_short=*/true, why);
   Handle(LoadFailed{Token(0), why});
 }
 

@@ -204,13 +204,7 @@ std::optional<Payload> LocalReplica::Read(const Payload& on_disk) {
 
 void LocalReplica::Hear(NodeId peer, const std::string& key,
                         const Vitals& vitals) {
-  // Under grants the quotas bound the data, and no peer's word refuses a write.
-  if (replica().grants() == nullptr) {
-    memory().Hear(peer, key, vitals);
-  } else {
-    memory().Forget(peer);
-  }
-  memory().HearDisk(peer, key, vitals);
+  memory().Hear(peer, key, vitals);
   reclaimer().Hear(loop_.now(), peer, vitals);
 }
 
@@ -224,7 +218,8 @@ Vitals LocalReplica::OwnVitals() const {
           .memory_max = memory().max(),
           .memory_used = memory().used(),
           .states = replica().Marks(),
-          .data_bytes = reclaimer().IntactDataBytes()};
+          .data_bytes = reclaimer().IntactDataBytes(),
+          .disk_is_on_reserve = driver().log().is_on_reserve()};
 }
 
 }  // namespace distdb

@@ -46,10 +46,27 @@ MemoryCare::MemoryCare(uint64_t memory_max,
   });
 }
 
+void MemoryCare::Hear(NodeId peer, const std::string& key,
+                      const Vitals& vitals) {
+  const bool is_stalled = vitals.disk_is_full || vitals.disk_hangs;
+  stalled_ = is_stalled ? stalled_.With(peer) : stalled_.Without(peer);
+  const bool is_short =
+      (vitals.disk_is_nearly_full && driver_->log().HasManyValues()) ||
+      (vitals.disk_is_on_reserve && driver_->HasLogOrder());
+  // A stalled peer's memory holds entries that wait. Under grants the quotas bound the data.
+  const bool limits_writes =
+      !is_stalled && driver_->replica().grants() == nullptr;
+  gate_.Hear(
+      {peer, vitals.memory_used, vitals.memory_max, is_short, limits_writes},
+      key);
+}
+
 absl::Status MemoryCare::Admit(const Command& command, bool restores) {
   if (gate_.Admits(command, used(), restores)) return absl::OkStatus();
   if (const auto node = gate_.ShortOfDisk()) {
-    if (driver_->log().HasManyValues()) return OutOfDisk(*node);
+    if (driver_->log().HasManyValues() ||
+        node != driver_->replica().config().self)
+      return OutOfDisk(*node);
     return absl::UnavailableError(
         "the disk is full: writes resume when space is available, or when keys "
         "are deleted");

@@ -44,17 +44,7 @@ class MemoryCare {
   MemoryCare(const MemoryCare&) = delete;
   MemoryCare& operator=(const MemoryCare&) = delete;
 
-  void Hear(NodeId peer, const std::string& key, const Vitals& vitals) {
-    gate_.Hear({peer, vitals.memory_used, vitals.memory_max,
-                vitals.disk_is_full || vitals.disk_hangs},
-               key);
-  }
-  void HearDisk(NodeId peer, const std::string& key, const Vitals& vitals) {
-    gate_.HearDisk(peer, key, vitals.disk_is_nearly_full);
-    stalled_ = vitals.disk_is_full || vitals.disk_hangs
-                   ? stalled_.With(peer)
-                   : stalled_.Without(peer);
-  }
+  void Hear(NodeId peer, const std::string& key, const Vitals& vitals);
   void Forget(NodeId peer) {
     gate_.Forget(peer);
     stalled_.Erase(peer);
