@@ -7,7 +7,7 @@
 #include <string>
 
 #include "net/unique_fd.h"
-#include "node/testing/program.h"
+#include "node/testing/files.h"
 #include "node/testing/temp_dir.h"
 
 namespace distdb {

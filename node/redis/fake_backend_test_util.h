@@ -44,6 +44,7 @@ class FakeBackend : public Backend {
   }
   void AppendValuesOf(const Command& command,
                       std::vector<Value>&) const override {
+    if (script_store == nullptr) return;
     if (const Get* const get = std::get_if<Get>(&command))
       prefetched_keys.push_back(get->key);
   }

@@ -229,6 +229,7 @@ TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
   view.replicated_users = 0;
   view.auth_enabled = false;
   view.disk_free_bytes = 1;
+  view.keys_damaged = "k";
   view.certificate_ends.emplace();
   view.bottleneck = "cpu";
   view.etcd_requests = {{"range", 2}};

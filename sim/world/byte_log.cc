@@ -322,8 +322,10 @@ bool ByteLog::Strike(Damage damage, DrawBelow draw) {
   for (size_t i = 0; i < segments.size(); ++i) {
     if (bit < used[i] * 8) {
       FlipBit(segments[i]->memory, OutsideValues(segments[i]->memory, bit));
+      // One bad byte in a header would be corrected.
+      if (bit < kSegmentHeaderBytes * 8) FlipBit(segments[i]->memory, bit ^ 8);
       segments[i]->disk = segments[i]->memory;
-      return bit >= kSegmentHeaderBytes * 8;  // A header is corrected.
+      return true;
     }
     bit -= used[i] * 8;
   }
