@@ -107,14 +107,23 @@ class Revocation {
   void Change(const char* name, const std::string& json) {
     const auto request = NewMessage(FindEtcdMethod(name).value()->request);
     FromJson(json, *request).IgnoreError();
+    bool needs_root = false;
     const bool is_done = Persist(plan_, [&] {
+      const Transport transport =
+          dice_.OneOf({Transport::kGrpc, Transport::kJson});
+      Access access = cluster_.PickServer(dice_).access;
+      if (needs_root) {
+        access.user = "root";
+        access.password = kPassword;
+      }
       const absl::Status status =
-          EtcdConnection(cluster_.PickServer(dice_).access,
-                         dice_.OneOf({Transport::kGrpc, Transport::kJson}))
-              .Call(name, *request);
+          EtcdConnection(access, transport).Call(name, *request);
       story_.Tell("operator",
                   absl::StrCat(name, " ", json, ": ", status.ToString()));
       may_repeat_ |= MayTakeEffect(status);
+      // A node without a quorum also demands a user if `auth enable` has not committed yet.
+      needs_root = absl::StrContains(status.message(), "user name is empty");
+      if (needs_root) return false;
       // These say that an earlier attempt has taken effect.
       return status.ok() ||
              absl::StrContains(status.message(), "etcdserver: user name") ||

@@ -42,6 +42,20 @@ void FillAndClose(int fd, const std::string& bytes, uint64_t size) {
   syscall(SYS_close, fd);
 }
 
+// The kernel writes a sector from its cached page. So an append may be cut short, but never
+// survives without the earlier bytes of its sector.
+void FillSectorStarts(const std::string& durable, const std::string& cached,
+                      std::string& left) {
+  constexpr size_t kSector = 512;
+  for (size_t end = std::min(left.size(), cached.size());
+       end > durable.size();) {
+    if (left[--end] == '\0') continue;
+    const size_t begin = std::max(end - end % kSector, durable.size());
+    left.replace(begin, end - begin, cached, begin, end - begin);
+    end = begin;
+  }
+}
+
 }  // namespace
 
 std::string PathOfDescriptor(int fd) {
@@ -82,6 +96,7 @@ void Inode::CutPower(Dice& dice) {
   if (!content_.has_value()) return;
   Content& content = LoadContent();
   const std::string cached = content.memory;
+  const std::string durable = content.disk;
   const uint64_t cached_size = content.size;
   const auto draw = [&](uint64_t bound) { return dice.Below(bound); };
   if (dice.OneIn(2)) {
@@ -89,6 +104,7 @@ void Inode::CutPower(Dice& dice) {
   } else {
     content.CutPowerBySector(draw);
   }
+  FillSectorStarts(durable, cached, content.memory);
   if (content.memory != cached || content.size != cached_size) {
     FillAndClose(MustOpen(AT_FDCWD, PathOfDescriptor(fd_), O_WRONLY | O_TRUNC),
                  content.memory, content.size);
