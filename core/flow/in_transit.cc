@@ -19,10 +19,10 @@ bool IsBulk(const Message& message) {
     case MessageKind::kSafe:
     case MessageKind::kBegun:
       return message.payload.size() > kControlBytesMax;
+    // An empty one that overtook others would look like a gap in the log, or end an answer.
     case MessageKind::kAppend:
-      return true;  // An empty entry that overtook others would look like a gap in the log.
     case MessageKind::kValues:
-      return true;  // An empty one ends an answer.
+      return true;
     default:
       return message.payload.size() > 0;
   }
