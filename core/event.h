@@ -94,10 +94,14 @@ struct Loaded {
 // In modes raft and ordered, two more tokens ask for a snapshot. kFreeSpace: it should free the
 // values that only earlier snapshots name. kShortOfSpace: it should also free the entries that are
 // kept for lagging members, which then need a state transfer.
+//
+// In mode ordered, peers cause snapshots too. So kLastRoom asks for none, and says that those of
+// the next minute should free these entries: the disk may have no room for a second one.
 struct LoadFailed {
   static constexpr Token kRecoveredEntry{~uint64_t{0}};
   static constexpr Token kFreeSpace{~uint64_t{1}};
   static constexpr Token kShortOfSpace{~uint64_t{2}};
+  static constexpr Token kLastRoom{~uint64_t{3}};
 
   Token token;
   std::string why;

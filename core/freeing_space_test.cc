@@ -101,6 +101,33 @@ TEST_P(FreeingSpaceTest, AFullFollowerQueuesLittleForItsDisk) {
   EXPECT_EQ(cluster_.Get(kDown, "k"), "last");
 }
 
+using FreeingCheckpointsTest = FreeingSpaceTest;
+
+TEST_P(FreeingCheckpointsTest, OneThatAPeerRequestsFreesTheLogOfAShortNode) {
+  Ask(1, LoadFailed::kLastRoom);
+  EXPECT_EQ(Snapshots(1), 0u);
+  Ask(0, LoadFailed::kFreeSpace);
+  EXPECT_LT(DiskBytes(1), 10'000u);
+  EXPECT_GT(DiskBytes(2), 200'000u);
+}
+
+TEST_P(FreeingCheckpointsTest, AFollowerThatWasFullCatchesUpInGrowingSteps) {
+  cluster_.Restart(kDown);
+  cluster_.Run(15 * kSecond);
+  cluster_.FillDisk(kDown);
+  for (int i = 0; i < 60; ++i) Put(std::string(100'000, 'v'));
+  Put("last");
+  const size_t before = DiskBytes(kDown);
+  cluster_.EmptyDisk(kDown);
+  const Time deadline = cluster_.now() + 15 * kSecond;
+  for (size_t taken = 0; taken < 6'000'000;) {
+    ASSERT_LT(cluster_.now(), deadline);
+    cluster_.Run(kMillisecond);
+    ASSERT_LT(DiskBytes(kDown) - before, 2 * taken + 2'000'000);
+    taken = DiskBytes(kDown) - before;
+  }
+}
+
 TEST_P(FreeingSpaceTest, AFullFollowerPinsNothingAtNodesThatAreShort) {
   cluster_.Restart(kDown);
   cluster_.Run(15 * kSecond);
@@ -119,6 +146,8 @@ TEST_P(FreeingSpaceTest, AFullFollowerPinsNothingAtNodesThatAreShort) {
 
 INSTANTIATE_TEST_SUITE_P(Modes, FreeingSpaceTest,
                          ::testing::Values(Mode::kRaft, Mode::kOrdered));
+INSTANTIATE_TEST_SUITE_P(Ordered, FreeingCheckpointsTest,
+                         ::testing::Values(Mode::kOrdered));
 
 }  // namespace
 }  // namespace distdb

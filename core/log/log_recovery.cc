@@ -174,18 +174,6 @@ absl::Status OpenMark(Directory& directory, const LogIdentity& identity,
   return ours.ok() ? RenewMark(directory, *bytes, log) : ours;
 }
 
-// Blocks that cannot be read are zeros.
-std::string ReadAroundErrors(const File& file, uint64_t size) {
-  constexpr uint64_t kPageBytes = 4096;
-  std::string bytes;
-  while (bytes.size() < size) {
-    const uint64_t end = std::min(size, bytes.size() + kPageBytes);
-    bytes += file.Read(bytes.size(), end - bytes.size()).value_or("");
-    bytes.resize(end);
-  }
-  return bytes;
-}
-
 // Segments come in descending order, after those that are not retired. A file of another log, or
 // without any intact frame, is left alone, and its values count as missing.
 absl::Status AddRetired(const Directory& directory, uint64_t number,
@@ -327,11 +315,11 @@ absl::Status RenewEnd(Directory& directory, uint64_t segment_bytes,
   if (VouchedBytes(log) == used.size() && log.contents.torn_bytes == 0) {
     return absl::OkStatus();
   }
-  LogReserve reserve(&directory);
+  LogReserve reserve(&directory, segment_bytes);
   absl::Status status = reserve.Open();
   if (!status.ok()) return status;
   const std::string name = SegmentName(log.segments.back().number);
-  status = reserve.MakeRoomFor(segment_bytes, [&] {
+  status = reserve.MakeRoomFor([&] {
     return PutFile(directory, kSegmentDraftName, name, used,
                    SegmentFileBytes(segment_bytes, used.size()));
   });
@@ -381,6 +369,17 @@ std::string SegmentName(uint64_t number) {
 
 uint64_t SegmentFileBytes(uint64_t segment_bytes, uint64_t used) {
   return std::max(segment_bytes, used);
+}
+
+std::string ReadAroundErrors(const File& file, uint64_t size) {
+  constexpr uint64_t kPageBytes = 4096;
+  std::string bytes = file.Read(0, size).value_or("");
+  while (bytes.size() < size) {
+    const uint64_t end = std::min(size, bytes.size() + kPageBytes);
+    bytes += file.Read(bytes.size(), end - bytes.size()).value_or("");
+    bytes.resize(end);
+  }
+  return bytes;
 }
 
 absl::Status RemoveUnneeded(Directory& directory, const std::string& name) {

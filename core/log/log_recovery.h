@@ -63,6 +63,9 @@ struct RecoveredLog {
   bool mark_lags = false;  // There was no room to write it.
 };
 
+// The first `size` bytes. Blocks that the disk cannot read become zeros, which no checksum accepts.
+std::string ReadAroundErrors(const File& file, uint64_t size);
+
 // A file that no mark counts in, if it is there. Where there is no room even to
 // remove it, it stays, and a later start removes it.
 absl::Status RemoveUnneeded(Directory& directory, const std::string& name);

@@ -55,7 +55,7 @@ SegmentedLog::SegmentedLog(std::unique_ptr<Directory> directory,
     : directory_(std::move(directory)),
       identity_(recovered.contents.segment.identity),
       segment_bytes_(segment_bytes),
-      reserve_(directory_.get()),
+      reserve_(directory_.get(), segment_bytes),
       file_(std::move(recovered.file)),
       file_size_(
           SegmentFileBytes(segment_bytes, recovered.contents.FileBytes())),
@@ -170,9 +170,7 @@ bool SegmentedLog::Place(const Value& value, Token record, size_t offset) {
 
 void SegmentedLog::Repair(const Value& value, absl::string_view bytes) {
   // While the disk is full or hangs, these would pile up. The value is asked for again.
-  if (repair_bytes_ >= kCopiedBytesMax) return;
-  // After an eviction, the deletes need the room first.
-  if (is_on_reserve_ && has_evicted_) return;
+  if (repair_bytes_ >= kCopiedBytesMax || PostponesRepairs()) return;
   repairs_.emplace_back(value, bytes);
   repair_bytes_ += bytes.size();
 }
@@ -201,7 +199,7 @@ void SegmentedLog::Clean(
     copies.append(bytes.data(), bytes.size());
   };
   // Repairs take space, and cleaning frees it.
-  if (repairs_.empty() || (is_on_reserve_ && values_.IsCleaning())) {
+  if (repairs_.empty() || (is_on_reserve() && values_.IsCleaning())) {
     const std::vector<Value> next = values_.NextToMove(
         std::min(kCopiedBytesMin + pending_.size(), kCopiedBytesMax));
     if (next.empty()) return Review(policy_);
@@ -232,8 +230,7 @@ absl::Status SegmentedLog::Write(const Room& room) {
   writer.Seal(0, pending_);
   const auto write = [&] { return TryWrite(room); };
   const absl::Status status =
-      room.give_up ? reserve_.MakeRoomFor(segment_bytes_, write) : write();
-  has_given_up_ |= room.give_up;
+      room.give_up ? reserve_.MakeRoomFor(write) : write();
   is_short_of_room_ |= room.give_up || absl::IsResourceExhausted(status);
   if (status.ok()) {
     if (names_pending_ != Token(0))
@@ -253,57 +250,27 @@ absl::Status SegmentedLog::Write(const Room& room) {
 
 absl::Status SegmentedLog::TryWrite(const Room& room) {
   // A backlog of entries must not use up the segment that cleaning has borrowed.
-  if (is_on_reserve_ && !room.give_up && pending_.size() > kSmallWriteBytes &&
-      (values_.IsCleaning() || values_.usage().freeable_bytes > 0) &&
-      reserve_.bytes() < LeastReserve(room)) {
-    const absl::Status kept = reserve_.Keep(LeastReserve(room));
+  if (values_.IsCleaning() || values_.usage().freeable_bytes > 0) {
+    const absl::Status kept = reserve_.Recall(DemandOf(room));
     if (!kept.ok()) return kept;
   }
   const bool fits = !is_left_ && FileBytes() + pending_.size() <= file_size_;
   // A segment begins only where all before it is on disk.
   const bool may_begin = synced_ == written_.position();
-  return fits || !may_begin ? WriteToLast() : WriteToNew(room);
+  if (fits || !may_begin) return WriteToLast();
+  if (room.give_up) return BeginSegment();
+  return reserve_.Lend(
+      DemandOf(room),
+      SegmentFileBytes(segment_bytes_, kSegmentHeaderBytes + pending_.size()),
+      [this] { return BeginSegment(); });
 }
 
-uint64_t SegmentedLog::ReserveFor(uint64_t snapshot_bytes) const {
-  if (snapshot_bytes == 0) return 0;
-  // Its last segment is not full, and other records stand between its own.
-  return (snapshot_bytes / segment_bytes_ + 3) * segment_bytes_;
-}
-
-uint64_t SegmentedLog::FullReserve(const Room& room) const {
-  const bool has_more = room.may_borrow && HasManyValues();
-  return ReserveFor(room.snapshot_bytes) +
-         (has_more ? kBorrowedSegments * segment_bytes_ : 0);
-}
-
-uint64_t SegmentedLog::LeastReserve(const Room& room) const {
-  const uint64_t for_snapshot = ReserveFor(room.snapshot_bytes);
-  // A snapshot can spare one segment.
-  const bool only_cleans = first_pending() == Token(0) && values_.IsCleaning();
-  return room.may_borrow && only_cleans && for_snapshot > 0
-             ? for_snapshot - segment_bytes_
-             : for_snapshot;
-}
-
-// However short the reserve is, deletes must fit, and they shrink the next snapshot.
-bool SegmentedLog::MayOverdraw(const Room& room) const {
-  if (!room.may_borrow || first_pending() == Token(0)) return false;
-  if (HasManyValues())
-    return overdrawn_bytes_ == 0 && pending_.size() <= kSmallWriteBytes;
-  return overdrawn_bytes_ == 0 ||
-         overdrawn_bytes_ + segment_bytes_ <= room.snapshot_bytes / 8;
-}
-
-void SegmentedLog::RefillReserve(const Room& room) {
-  if ((!is_on_reserve_ && !has_given_up_) || room.give_up) return;
-  const uint64_t full = FullReserve(room);
-  while (reserve_.bytes() != full) {
-    if (!reserve_.Keep(std::min(full, reserve_.bytes() + segment_bytes_)).ok())
-      return;
-  }
-  is_on_reserve_ = has_given_up_ = false;
-  overdrawn_bytes_ = 0;
+LogReserve::Demand SegmentedLog::DemandOf(const Room& room) const {
+  return {.room = room,
+          .is_small = pending_.size() <= kSmallWriteBytes,
+          .has_records = first_pending() != Token(0),
+          .is_cleaning = values_.IsCleaning(),
+          .has_many_values = HasManyValues()};
 }
 
 absl::Status SegmentedLog::WriteToLast() {
@@ -331,27 +298,6 @@ absl::Status SegmentedLog::FillAhead(uint64_t used) {
       file_->Write(used, std::string(filled_ - used, '\0'));
   // Where there is no room for them, it goes without.
   return absl::IsResourceExhausted(status) ? absl::OkStatus() : status;
-}
-
-absl::Status SegmentedLog::WriteToNew(const Room& room) {
-  if (room.give_up) return BeginSegment();
-  const uint64_t before = reserve_.bytes();
-  const uint64_t full = FullReserve(room);
-  const uint64_t least = MayOverdraw(room) ? 0 : LeastReserve(room);
-  for (uint64_t kept = full;; kept -= segment_bytes_) {
-    absl::Status status = reserve_.Keep(kept);
-    if (status.ok()) status = BeginSegment();
-    if (status.ok()) {
-      is_on_reserve_ = kept < full;
-      if (!is_on_reserve_) overdrawn_bytes_ = 0;
-      if (kept < LeastReserve(room)) overdrawn_bytes_ += file_size_;
-    }
-    if (!absl::IsResourceExhausted(status)) return status;
-    if (kept > least) continue;
-    // Another program would take what was given back in vain.
-    if (kept < full) reserve_.Keep(std::min(before, full)).IgnoreError();
-    return status;
-  }
 }
 
 absl::Status SegmentedLog::BeginSegment() {
@@ -384,7 +330,7 @@ absl::Status SegmentedLog::BeginSegment() {
 }
 
 void SegmentedLog::Discard(Token before, Token snapshots_before) {
-  overdrawn_bytes_ = 0;
+  reserve_.NoteSnapshot();
   values_.DropRunsBefore(snapshots_before);
   Review(policy_);
   const auto needed = std::lower_bound(
@@ -472,7 +418,7 @@ size_t SegmentedLog::Removals() const {
 absl::Status SegmentedLog::EndSync() {
   if (lacks_name_) {
     const absl::Status named =
-        reserve_.MakeRoomFor(segment_bytes_, [this] { return GiveName(); });
+        reserve_.MakeRoomFor([this] { return GiveName(); });
     if (!named.ok()) return named;
   }
   synced_ = work_.position;
@@ -509,7 +455,7 @@ absl::Status SegmentedLog::SetMark(uint64_t first, uint64_t synced,
     return status;
   };
   const absl::Status status =
-      makes_room ? reserve_.MakeRoomFor(segment_bytes_, write) : write();
+      makes_room ? reserve_.MakeRoomFor(write) : write();
   mark_lags_ = absl::IsResourceExhausted(status);
   return mark_lags_ ? absl::OkStatus() : status;
 }

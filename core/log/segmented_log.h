@@ -16,8 +16,6 @@
 // A segment is begun only where room for a snapshot is left beside it, in
 // reserve (log_reserve.h); that is given up for a snapshot which is to make
 // room on a full disk, and some of it where the folder has no room for a name.
-// Other writes may *borrow* a few segments of the reserve, so that deletes and
-// cleaning still fit on a full disk.
 //
 // It also holds the store's long values, which stay in the records that brought them. Their
 // segments outlive Discard, until Clean has copied what is left in them (value_segments.h).
@@ -69,9 +67,6 @@ struct RecoveredLog;
 
 class SegmentedLog final : public ValueLog {
  public:
-  // Of the reserve of a log with many values, beyond the room for a snapshot.
-  static constexpr uint64_t kBorrowedSegments = 3;
-
   // A log, opened, and what it held.
   struct Opened;
 
@@ -88,20 +83,16 @@ class SegmentedLog final : public ValueLog {
   // numbers its records from 1.
   void Add(const Record& record);
 
-  // What is kept for a snapshot.
-  struct Room {
-    uint64_t snapshot_bytes = 0;  // So much it takes at most; 0: keep nothing.
-    bool give_up = false;         // It is needed now.
-    bool may_borrow = false;
-  };
+  using Room = LogReserve::Room;
 
   // Writes what was added. ResourceExhausted when the disk took nothing of it:
   // the log is as before, and what was added is forgotten.
   absl::Status Write(const Room& room);
   absl::Status Write() { return Write(Room{}); }
 
-  // Takes back what was borrowed, as far as the disk has room.
-  void RefillReserve(const Room& room);
+  // See LogReserve.
+  void RefillReserve(const Room& room) { reserve_.Refill(DemandOf(room)); }
+  void AllowOverdraft() { reserve_.AllowOverdraft(); }
 
   // Records with lower tokens are not needed any more. Whole segments of them
   // go with the next syncs: one or two with each, or all at once if the disk is full.
@@ -136,6 +127,7 @@ class SegmentedLog final : public ValueLog {
   bool Place(const Value& value, Token record, size_t offset) override;
   bool HasDamaged() const override { return values_.damaged() > 0; }
   std::vector<Value> Damaged(size_t count_max) override {
+    if (PostponesRepairs()) return {};
     return values_.Damaged(count_max);
   }
   void Repair(const Value& value, absl::string_view bytes) override;
@@ -194,7 +186,7 @@ class SegmentedLog final : public ValueLog {
   size_t segments() const { return segments_.size(); }
   uint64_t reserve_bytes() const { return reserve_.bytes(); }
   // Whether it has borrowed from the reserve, and the disk has had no room to refill it.
-  bool is_on_reserve() const { return is_on_reserve_; }
+  bool is_on_reserve() const { return reserve_.is_borrowed(); }
   const std::string& path() const { return directory_->path(); }
   std::string PathOf(uint64_t number) const { return files_.PathOf(number); }
 
@@ -237,20 +229,14 @@ class SegmentedLog final : public ValueLog {
   absl::Status WriteToLast();
   // Writes zeros behind what stands up to `used`, for the next small writes.
   absl::Status FillAhead(uint64_t used);
-  absl::Status WriteToNew(const Room& room);
   absl::Status BeginSegment();
   // Puts the name on disk that the last segment gets, if it gets one.
   absl::Status GiveName() const;
   // How many of unneeded_ this sync removes, once it has tried to sync the mark.
   size_t Removals() const;
-  // Of the reserve, when a snapshot of that size may come.
-  uint64_t ReserveFor(uint64_t snapshot_bytes) const;
-  // The same with the segments that are only there to be borrowed.
-  uint64_t FullReserve(const Room& room) const;
-  // How much of it the pending write must leave.
-  uint64_t LeastReserve(const Room& room) const;
-  // Whether it may leave even less.
-  bool MayOverdraw(const Room& room) const;
+  LogReserve::Demand DemandOf(const Room& room) const;
+  // After an eviction, the deletes need the room first.
+  bool PostponesRepairs() const { return has_evicted_ && is_on_reserve(); }
   // OK, too, where there is no room for it: then it lags.
   absl::Status SetMark(uint64_t first, uint64_t synced,
                        bool makes_room = false);
@@ -263,10 +249,7 @@ class SegmentedLog final : public ValueLog {
   const LogIdentity identity_;
   const uint64_t segment_bytes_;
   LogReserve reserve_;
-  bool is_on_reserve_ = false;
-  uint64_t overdrawn_bytes_ = 0;  // Since the last snapshot.
-  bool has_given_up_ = false;     // Since the reserve was last full.
-  bool has_evicted_ = false;      // Since all values could last be read.
+  bool has_evicted_ = false;  // Since all values could last be read.
   std::deque<SegmentHeader> segments_;
   std::unique_ptr<File> file_;  // Of the last one.
   uint64_t file_size_;

@@ -269,6 +269,22 @@ TEST_F(ValueSegmentsTest, BorrowingLeavesTheRoomForASnapshot) {
   EXPECT_TRUE(Snapshot());
 }
 
+TEST_F(ValueSegmentsTest, AsksForNoRepairThatItWouldDrop) {
+  room_ = {.snapshot_bytes = 2 * kFileBytes, .may_borrow = true};
+  PutAll(100);
+  disk_->SetCapacity(disk_->used());
+  while (!log_->is_on_reserve()) {
+    log_->Add({.token = log_->last() + 1, .payload = Payload(BytesOf(0))});
+    ASSERT_TRUE(Commit());
+  }
+  ASSERT_GT(log_->Evict(4 * kFileBytes), 0u);
+  EXPECT_TRUE(log_->HasDamaged());
+  EXPECT_TRUE(log_->Damaged(1).empty());
+  ASSERT_TRUE(Settle());
+  log_->RefillReserve(room_);
+  EXPECT_EQ(log_->Damaged(1).size(), 1u);
+}
+
 TEST_F(ValueSegmentsTest, EvictionFreesSpaceAndLeavesValuesThatCanBeRepaired) {
   for (const bool restarts : {false, true}) {
     PutAll();

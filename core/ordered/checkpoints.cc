@@ -99,6 +99,16 @@ void Checkpoints::Abort() {
   if (writer_.is_under_way() && !writer_.IsEnding()) writer_.GiveUp();
 }
 
+void Checkpoints::NoteStateBytes(size_t bytes) {
+  writer_.NoteState(
+      bytes, log_.entries().bytes() > node_.config.retained_memory_bytes_max,
+      node_.configuration.HasFormat4());
+  // On a full disk, a checkpoint from before the deletes may not fit. Another one begins at once.
+  if (writer_.IsMakingRoom() && rank_ == kOptionalRank &&
+      !transfer_.IsWriting() && bytes < writer_.BytesMax() / 4)
+    Abort();
+}
+
 void Checkpoints::FreeSpace(bool is_short) {
   if (is_short) short_until_ = node_.now + CheckpointRequests::kPeriod;
   CompactLog();
@@ -317,6 +327,10 @@ void Checkpoints::HandleLoaded(const Record& record, Effects& effects) {
 }
 
 void Checkpoints::HandleLoadFailed(Token token, Effects& effects) {
+  if (token == LoadFailed::kLastRoom) {
+    short_until_ = node_.now + CheckpointRequests::kPeriod;
+    return;
+  }
   if (token == LoadFailed::kFreeSpace || token == LoadFailed::kShortOfSpace) {
     FreeSpace(token == LoadFailed::kShortOfSpace ||
               !node_.configuration.IsVoter());

@@ -78,6 +78,8 @@ class Checkpoints {
   void NoteApplied(const Entry& entry, uint64_t bytes_before);
   // The entry just applied is this readmission.
   void NoteReadmission(const Entry& entry);
+  // See Replicator::NoteStateBytes.
+  void NoteStateBytes(size_t bytes);
   // Takes a mandatory one at the applied index.
   void TakeHere();
   // The index of the last mandatory one among the committed entries that are not applied, or 0.

@@ -50,5 +50,20 @@ TEST_F(CheckpointsTest, NoRecordIsDiscardedWithoutACheckpoint) {
   EXPECT_EQ(effects_.discard_before, Token(0));
 }
 
+TEST_F(CheckpointsTest, OnAFullDiskOneIsGivenUpOnceMostOfItsStateIsDeleted) {
+  SnapshotWriter& writer = node_.wal.snapshots();
+  checkpoints_.NoteStateBytes(1'000'000);
+  writer.Want();
+  checkpoints_.MaybeStart(effects_);
+  checkpoints_.NoteStateBytes(1'000);
+  ASSERT_TRUE(writer.is_under_way());
+  writer.Refuse(node_.wal.journal().FirstPending(), node_.now);
+  checkpoints_.NoteStateBytes(500'000);
+  EXPECT_TRUE(writer.is_under_way());
+  checkpoints_.NoteStateBytes(1'000);
+  EXPECT_FALSE(writer.is_under_way());
+  EXPECT_TRUE(writer.IsMakingRoom());
+}
+
 }  // namespace
 }  // namespace distdb::ordered

@@ -105,10 +105,7 @@ class Engine final : public Replicator {
     return node_.wal.snapshots().IsMakingRoom();
   }
   void NoteStateBytes(size_t bytes) override {
-    node_.wal.snapshots().NoteState(
-        bytes,
-        node_.log.entries().bytes() > node_.config.retained_memory_bytes_max,
-        node_.configuration.HasFormat4());
+    checkpoints_.NoteStateBytes(bytes);
   }
   size_t SnapshotBytesMax() const override {
     return node_.wal.snapshots().BytesMax();

@@ -113,6 +113,7 @@ TEST_F(LeaderMonitorTest, OnlyAShortQueueThatDrainsAtAFixedRateExcusesALeader) {
     return pace.IsSlow(node_.now);
   };
   EXPECT_FALSE(is_slow(100'000, 150 * kMillisecond));
+  EXPECT_FALSE(is_slow(200'000, monitor_.Timeout() / 4 * 3));
   EXPECT_TRUE(is_slow(10'000, 150 * kMillisecond));
   EXPECT_TRUE(is_slow(300'000, 400 * kMillisecond));
 }

@@ -32,7 +32,7 @@ constexpr int kShortAnswersMax = 8;
 constexpr size_t kSlowAnswerBytes = 64 << 10;
 constexpr int kPatienceIntervals = 8;
 // Fewer local entries are not worth the delay of a wrong guess.
-constexpr Index kGuessedMin = 32;
+constexpr Index kGuessedMin = 4;
 // The leader is bypassed for this long after the last entry that it has not sent.
 constexpr Duration kBypassTime = 10 * kSecond;
 
@@ -628,7 +628,14 @@ void LogFetcher::ContinueOrFinish(Effects& effects) {
     bypasses_until_ = node_.now + kBypassTime;
     NoteVote();
   }
-  normal_case_.Merge(std::exchange(draft_, {}), target.commit_index, effects);
+  const Index committed =
+      std::min(target.commit_index,
+               draft_.EndOf(node_.log.last_index(), node_.wal.BurstBytesMax()));
+  if (committed < target.commit_index) {
+    interrupted_ = draft_;  // The next fetch resumes it.
+    draft_.items.resize(committed - draft_.fork.index);
+  }
+  normal_case_.Merge(std::exchange(draft_, {}), committed, effects);
   // A gap remains before the buffered entries. The leader can close a small one at once.
   const NodeId leader = node_.InstalledLeader();
   const auto& votes = node_.votes.Unmatched(leader);

@@ -465,5 +465,12 @@ TEST_F(LargeGuessTest, CountsAgainstTheLimitOnlyInTheInstalledView) {
   EXPECT_FALSE(GoesOnAfterOneEntry(/*view=*/1));
 }
 
+TEST_F(FetchLimitsTest, AFewLocalEntriesThatFillAnAnswerAreNotFetchedAgain) {
+  UseFormat4();
+  for (uint32_t i = 1; i <= 10; ++i) log_.Append(Opening(i), /*record=*/0);
+  fetcher_.FetchCommitted({12, Digest()}, NodeId(1), effects_);
+  EXPECT_EQ(TakeSent<Ask>().back().after, 10u);
+}
+
 }  // namespace
 }  // namespace distdb::ordered

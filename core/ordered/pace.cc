@@ -20,8 +20,8 @@ Duration TimeToReplicate(uint64_t bytes) { return 4 * Way::TimeFor(bytes); }
 // (core/flow/README.md), which gets more time. Both rates are fixed, so no leader can lower them.
 Duration TimeFor(uint64_t bytes, Duration patience) {
   constexpr Duration kBytesPerPatience = 256 * 1024;
-  const auto queued =
-      static_cast<Duration>(std::min<uint64_t>(bytes, kBytesPerPatience / 2));
+  const auto queued = static_cast<Duration>(
+      std::min<uint64_t>(bytes, kBytesPerPatience / 4 * 3));
   return std::max(TimeToReplicate(bytes),
                   queued * (patience / kBytesPerPatience));
 }

@@ -36,6 +36,21 @@ uint64_t Wal::PinnedBytes() const {
   return next == offsets_.end() ? 0 : durable_bytes_ - next->second;
 }
 
+void Wal::Tick(Time now, Effects& effects) {
+  if (journal_.full()) refused_at_ = durable_bytes_;
+  journal_.HandleTick(now, effects);
+}
+
+uint64_t Wal::BurstBytesMax() const {
+  constexpr uint64_t kFirstBytes = 256 * 1024;
+  // That checkpoint needs the whole reserve.
+  if (snapshots_.IsMakingRoom() && snapshots_.is_under_way()) return 0;
+  if (journal_.full()) return kFirstBytes;
+  return refused_at_.has_value()
+             ? std::max(kFirstBytes, durable_bytes_ - *refused_at_)
+             : UINT64_MAX;
+}
+
 void Wal::CountBytes(const Record& record) {
   constexpr uint64_t kHeaderBytes = 64;
   if (offsets_.empty() ||
@@ -46,6 +61,8 @@ void Wal::CountBytes(const Record& record) {
     offsets_[record.token] = durable_bytes_;
   }
   durable_bytes_ += kHeaderBytes + record.payload.size();
+  // What goes into the reserve does not show that the disk has room.
+  if (snapshots_.IsMakingRoom()) refused_at_ = durable_bytes_;
 }
 
 bool Wal::Recover(const Record& record) {

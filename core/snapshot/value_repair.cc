@@ -15,7 +15,15 @@ constexpr size_t kKeyBytesPerRequest = 512 * 1024;
 // A peer's search takes about half of this for each slice of the store.
 constexpr Duration kSliceTime = 25 * kMillisecond;
 
+const Store& EmptyStore() {
+  static const Store& store = *new Store();
+  return store;
+}
+
 }  // namespace
+
+ValueRepair::ValueRepair(const Config& config)
+    : ValueRepair(config, EmptyStore()) {}
 
 Time ValueRepair::NextDeadline(Time now) const {
   const bool has_work =
@@ -49,10 +57,10 @@ void ValueRepair::Tick(Time now, NodeSet peers, Effects& effects) {
 }
 
 void ValueRepair::BeginPass(Time now, NodeSet peers) {
-  // This reads them again, since a failure may have passed.
-  if (config_.value_log->Damaged(kWantedValuesMax).empty()) return;
   has_repaired_ = false;
-  if (peers.empty()) return EndPass(now);
+  // This reads them again, since a failure may have passed. A log without room names none.
+  if (config_.value_log->Damaged(kWantedValuesMax).empty() || peers.empty())
+    return EndPass(now);
   phase_ = Phase::kByKey;
   walk_.emplace();
   slices_ = 0;

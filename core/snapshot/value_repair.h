@@ -33,10 +33,16 @@ class ValueRepair {
   // Both outlive it.
   ValueRepair(const Config& config, const Store& store)
       : config_(config), store_(store) {}
+  // It knows no keys, so the peers must search their stores.
+  explicit ValueRepair(const Config& config);
 
   // `peers` are those that are up.
   void Tick(Time now, NodeSet peers, Effects& effects);
   void HandleValues(Time now, NodeId from, const Message& message);
+  // From the peer that was asked last.
+  void HandleValues(Time now, const Message& message) {
+    HandleValues(now, source_, message);
+  }
   Time NextDeadline(Time now) const;
 
  private:

@@ -380,6 +380,9 @@ absl::StatusOr<std::unique_ptr<Directory>> LockDirectory(
   }
   absl::StatusOr<UniqueFd> lock = Lock(fd, path);
   if (!lock.ok()) return lock.status();
+  // The last process may have been killed between a rename and its sync.
+  const absl::Status synced = SyncOpenFolder(fd, path);
+  if (!synced.ok() && !absl::IsResourceExhausted(synced)) return synced;
   return std::make_unique<PosixDirectory>(path, std::move(fd), *std::move(lock),
                                           read);
 }

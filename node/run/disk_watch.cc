@@ -91,7 +91,7 @@ void DiskWatch::OnLooked() {
   // Some of the spare segments are in the reserve.
   const uint64_t spare =
       std::min(kSpareSegments * log.segment_bytes(), log.ValueBytes()) -
-      (holds_values() ? SegmentedLog::kBorrowedSegments * log.segment_bytes()
+      (holds_values() ? LogReserve::kBorrowedSegments * log.segment_bytes()
                       : 0);
   const uint64_t needed = spare + driver_.replica().SnapshotBytesMax() +
                           driver_.replica().config().snapshot_log_bytes;

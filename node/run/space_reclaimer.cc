@@ -18,6 +18,8 @@ constexpr Duration kSnapshotPauseMin = 2 * kSecond;
 constexpr Duration kSnapshotPauseMax = 600 * kSecond;
 // No shorter than the first pause, so that a snapshot gets its chance.
 constexpr int kSecondsBeforeEviction = 3;
+// The peers need some time for the snapshot that they will send.
+constexpr int kSecondsBeforeOverdraft = 10;
 constexpr int kSecondsBeforeAbandoning = 30;
 constexpr Duration kReportLifetime = 3 * kSecond;
 
@@ -25,9 +27,18 @@ uint64_t AppliedIndexOf(const std::vector<StateMark>& marks) {
   return marks.empty() ? 0 : marks.front().position;
 }
 
+uint64_t SnapshotBytesOf(const Store& store) {
+  return store.snapshot_bytes() +
+         (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
+}
+
 }  // namespace
 
 void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
+  if (vitals.disk_is_full) {
+    full_peers_bytes_ =
+        std::max(full_peers_bytes_, vitals.data_bytes.value_or(0));
+  }
   if (!vitals.data_bytes.has_value() || vitals.disk_is_full ||
       vitals.disk_hangs) {
     reports_.erase(peer);
@@ -44,7 +55,7 @@ void SpaceReclaimer::Turn(Time now) {
   due_at_ = now + kSecond;
   if (driver_.replica().IsApplying()) return;
   SegmentedLog& log = driver_.log();
-  const uint64_t snapshot_bytes = driver_.StoreBytes();
+  const uint64_t snapshot_bytes = SnapshotBytesOf(driver_.replica().store());
   if (std::exchange(snapshot_at_, driver_.snapshot_at()) !=
       driver_.snapshot_at())
     stored_bytes_ = snapshot_bytes;
@@ -54,6 +65,13 @@ void SpaceReclaimer::Turn(Time now) {
        .free_bytes = disk_.free_bytes().value_or(0),
        .is_between_snapshots = now >= driver_.snapshot_at() + kSecond / 2});
   driver_.RefillReserve();
+  if (driver_.replica().config().mode == Mode::kOrdered &&
+      (log.is_on_reserve() ||
+       disk_.free_bytes().value_or(UINT64_MAX) < snapshot_bytes)) {
+    driver_.Handle(LoadFailed{LoadFailed::kLastRoom,
+                              "the next snapshot needs the reserve"});
+  }
+  ShedForFullPeers();
   if (WantsSnapshot(snapshot_bytes)) {
     RequestSnapshot(now, snapshot_bytes);
   } else {
@@ -62,6 +80,25 @@ void SpaceReclaimer::Turn(Time now) {
         HasShrunk() ? DataBytes() : std::max(peak_data_bytes_, DataBytes());
   }
   MakeRoomToCatchUp(now);
+}
+
+uint64_t SpaceReclaimer::ClearlyLessThan(uint64_t bytes) const {
+  return bytes -
+         std::min(bytes, std::max(bytes / 8, driver_.log().segment_bytes()));
+}
+
+void SpaceReclaimer::ShedForFullPeers() {
+  peak_since_shedding_ = std::max(peak_since_shedding_, DataBytes());
+  // A peer that lies about its data gets no snapshot unless this node's data has shrunk.
+  const uint64_t stuck_bytes =
+      std::min(std::exchange(full_peers_bytes_, 0), peak_since_shedding_);
+  if (DataBytes() >= ClearlyLessThan(stuck_bytes) ||
+      driver_.log().HasManyValues() || !driver_.HasLogOrder())
+    return;
+  peak_since_shedding_ = DataBytes();
+  // In mode ordered, a peer counts as lagging only once there is a checkpoint ahead of it.
+  shedding_snapshots_ = 2;
+  pause_ = kSnapshotPauseMin;
 }
 
 uint64_t SpaceReclaimer::RecentBytes() const {
@@ -85,7 +122,7 @@ bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
   if (IsShort() &&
       snapshot_bytes > log.reserve_bytes() + disk_.free_bytes().value_or(0))
     return false;
-  if (log.values().WantsSnapshot()) return true;
+  if (shedding_snapshots_ > 0 || log.values().WantsSnapshot()) return true;
   const ValueSegments::Usage& usage = log.values().usage();
   const uint64_t segment = log.segment_bytes();
   const uint64_t recent = RecentBytes();
@@ -116,12 +153,14 @@ void SpaceReclaimer::RequestSnapshot(Time now, uint64_t snapshot_bytes) {
   freeable_bytes_ = freeable;
   snapshot_bytes_ = snapshot_bytes;
   pause_ = std::clamp(2 * pause_, kSnapshotPauseMin, kSnapshotPauseMax);
-  driver_.RequestSnapshot(IsShort() || HasShrunk(),
+  driver_.RequestSnapshot(IsShort() || HasShrunk() || shedding_snapshots_ > 0,
                           "a snapshot would free disk space");
+  shedding_snapshots_ = std::max(shedding_snapshots_ - 1, 0);
 }
 
 uint64_t SpaceReclaimer::DataBytes() const {
-  return driver_.log().values().usage().live_bytes + driver_.StoreBytes();
+  return driver_.log().values().usage().live_bytes +
+         SnapshotBytesOf(driver_.replica().store());
 }
 
 std::optional<uint64_t> SpaceReclaimer::IntactDataBytes() const {
@@ -136,17 +175,20 @@ std::optional<uint64_t> SpaceReclaimer::IntactDataBytes() const {
 NodeSet SpaceReclaimer::Sources(Time now) const {
   const Replica& replica = driver_.replica();
   const SegmentedLog& log = driver_.log();
-  const uint64_t room =
-      std::min(DataBytes(), log.bytes() + log.reserve_bytes() +
-                                disk_.free_bytes().value_or(0));
-  const uint64_t fitting =
-      room - std::min(room, std::max(room / 8, log.segment_bytes()));
+  // A snapshot that has run out of room may be of an earlier and larger state.
+  const bool has_run_out = replica.IsMakingRoom() && log.reserve_bytes() == 0 &&
+                           replica.store().history() != nullptr;
+  const uint64_t own = std::max<uint64_t>(
+      DataBytes(), has_run_out ? replica.replicator().SnapshotBytesMax() : 0);
+  const uint64_t room = std::min(
+      own, log.bytes() + log.reserve_bytes() + disk_.free_bytes().value_or(0));
+  const uint64_t fitting = ClearlyLessThan(room);
   const uint64_t applied = AppliedIndexOf(replica.Marks());
   return replica.Voters().Where([&](NodeId voter) {
     const auto found = reports_.find(voter);
     return found != reports_.end() &&
            now < found->second.at + kReportLifetime &&
-           found->second.applied_index > applied &&
+           found->second.applied_index >= applied + (has_run_out ? 0 : 1) &&
            found->second.data_bytes < fitting &&
            replica.replicator().Counts(voter);
   });
@@ -182,6 +224,12 @@ void SpaceReclaimer::MakeRoomToCatchUp(Time now) {
         "the disk has no room to catch up, but all other voters hold less data "
         "by now: this node "
         "deletes its log, and recovers by state transfer");
+  } else if (stuck_seconds_ >= kSecondsBeforeOverdraft) {
+    // The refused entries go first, and then the snapshot that replaces them.
+    const NodeSet fitting = sources.Where([&](NodeId source) {
+      return reports_.at(source).data_bytes < log.reserve_bytes();
+    });
+    if (fitting.size() > sources.size() / 2) log.AllowOverdraft();
   }
 }
 

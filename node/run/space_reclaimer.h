@@ -6,7 +6,9 @@
 // A node whose disk is full cannot apply the deletes that the others have committed since. If a
 // quorum of other voters is ahead of it, is healthy, and holds clearly less data, it *evicts* old
 // segments of values. It keeps its votes and log entries, and fetches again what is still in use.
-// If that does not help either, and all other voters are such, it recovers as after a lost disk.
+// Without such segments, it takes their smaller snapshot into its reserve. They send one because
+// they *shed* the entries that it lacks. If that does not fit either, and all other voters are
+// such, it recovers as after a lost disk.
 //
 // Not thread-safe.
 
@@ -59,6 +61,8 @@ class SpaceReclaimer {
   bool WantsSnapshot(uint64_t snapshot_bytes) const;
   void RequestSnapshot(Time now, uint64_t snapshot_bytes);
   uint64_t DataBytes() const;
+  uint64_t ClearlyLessThan(uint64_t bytes) const;
+  void ShedForFullPeers();
   // The voters from which this node could get data that fits on its disk.
   NodeSet Sources(Time now) const;
   void MakeRoomToCatchUp(Time now);
@@ -74,8 +78,12 @@ class SpaceReclaimer {
   uint64_t freeable_bytes_ = 0;  // At that time,
   uint64_t snapshot_bytes_ = 0;  // as is this.
   std::map<NodeId, Report> reports_;
-  uint64_t position_ = 0;  // Of the log, at the last look.
-  int stuck_seconds_ = 0;  // While there were sources.
+  // The most data that a peer with a full disk has reported since the last look.
+  uint64_t full_peers_bytes_ = 0;
+  uint64_t peak_since_shedding_ = UINT64_MAX;
+  int shedding_snapshots_ = 0;  // Those that it has yet to ask for.
+  uint64_t position_ = 0;       // Of the log, at the last look.
+  int stuck_seconds_ = 0;       // While there were sources.
   // The last snapshot that it has noticed, and the size of the store then.
   std::optional<Time> snapshot_at_;
   uint64_t stored_bytes_ = 0;

@@ -26,19 +26,10 @@
 namespace distdb {
 namespace {
 
-// Blocks that the disk cannot read become zeros, which no checksum accepts.
-std::string ReadPastErrors(const Directory& directory,
-                           const std::string& name) {
-  constexpr uint64_t kBlock = 4096;
+std::string ReadableBytesOf(const Directory& directory,
+                            const std::string& name) {
   const absl::StatusOr<std::unique_ptr<File>> file = directory.Open(name);
-  if (!file.ok()) return "";
-  const uint64_t size = (*file)->Size().value_or(0);
-  absl::StatusOr<std::string> whole = (*file)->Read(0, size);
-  if (whole.ok()) return *std::move(whole);
-  std::string bytes;
-  for (uint64_t at = 0; at < size; at += kBlock)
-    bytes += (*file)->Read(at, kBlock).value_or(std::string(kBlock, '\0'));
-  return bytes;
+  return file.ok() ? ReadAroundErrors(**file, (*file)->Size().value_or(0)) : "";
 }
 
 absl::StatusOr<std::vector<uint64_t>> ListSegments(const Directory& directory) {
@@ -117,7 +108,7 @@ absl::Status StoppedLog::Load() {
 
 void StoppedLog::ReadMark() {
   const absl::StatusOr<SyncMark> mark =
-      DecodeSyncMark(ReadPastErrors(*directory_, kSyncMarkName));
+      DecodeSyncMark(ReadableBytesOf(*directory_, kSyncMarkName));
   if (!mark.ok()) {
     damage_.push_back(absl::StrCat(kSyncMarkName,
                                    " is missing or unreadable, so a loss at "
@@ -132,7 +123,7 @@ void StoppedLog::ReadMark() {
 void StoppedLog::InferHeader(uint64_t number) {
   const std::string name = SegmentName(number);
   damage_.push_back(name + ": the segment header");
-  const std::string file = ReadPastErrors(*directory_, name);
+  const std::string file = ReadableBytesOf(*directory_, name);
   uint64_t limit = UINT32_MAX;
   if (const auto next = headers_.upper_bound(number); next != headers_.end()) {
     limit = next->second.begin;
@@ -156,7 +147,7 @@ void StoppedLog::NoteLostSegments(uint64_t first, uint64_t last) {
 void StoppedLog::ReadRecords(const SegmentHeader& header, bool is_last) {
   using Kind = ScannedRange::Kind;
   const std::string name = SegmentName(header.number);
-  std::string file = ReadPastErrors(*directory_, name);
+  std::string file = ReadableBytesOf(*directory_, name);
   const auto offset_of = [&](uint64_t position) {
     return std::max(position, header.begin) - header.begin +
            kSegmentHeaderBytes;
