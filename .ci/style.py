@@ -27,7 +27,7 @@ WHOLE_NODE = 'node/sim/'
 
 # The wings of a folder, from the ground up: none includes from one that stands behind it here.
 WINGS = {
-    'core': ('store', 'etcd', 'apply', 'replica', 'membership', 'epoch'),
+    'core': ('store', 'etcd', 'apply', 'replica', 'read', 'membership', 'epoch'),
     'node': ('api', 'config', 'log', 'tell', 'backup', 'etcd', 'redis', 'members', 'status',
              'run', 'salvage', 'command', 'demo', 'sim'),
     'sim': ('choice', 'mutants', 'observe', 'plan', 'adversary', 'checkers', 'schedules', 'world',
@@ -37,6 +37,9 @@ WINGS = {
 
 # Wings that stand side by side: neither includes the other.
 SIDE_BY_SIDE = {'node/etcd', 'node/redis'}
+# These reach the store only through core/read/read_gate.h.
+FRONT_ENDS = ('core/service/', 'node/api/', 'node/etcd/', 'node/redis/')
+RAW_STORE = re.compile(r'\bstore\s*\(\s*\)|\b(IsApplying|is_mid_write|Replica)\b')
 # These only forward a released path.
 FORWARDERS = ('core/store/operations.h', 'core/store/ordered_batch.h')
 
@@ -194,6 +197,14 @@ def protocols_keep_to_themselves(file):
             yield number, f'{header} is its protocol\'s own: see READERS in .ci/style.py'
 
 
+def front_ends_use_the_read_gate(file):
+    if not file.path.startswith(FRONT_ENDS) or not file.is_cc or is_test(file.path):
+        return
+    for match in RAW_STORE.finditer(file.code):
+        yield line_of(file.code, match.start()), \
+            f'a front end may not name {match.group()}: ask ReplicaStatus, or pass the ReadGate'
+
+
 def no_public_visibility(file):
     if file.top not in FOLDERS or not file.path.endswith('/BUILD.bazel'):
         return
@@ -296,7 +307,8 @@ def sizes(file):
 
 RULES = (core_is_pure, core_iterates_in_order, layers, wings, protocols_keep_to_themselves,
          no_public_visibility, no_new_public_header, public_headers_exist, no_new_virtual_function,
-         header_guard, in_a_target, unlinted_files_exist, words, layout, sizes)
+         front_ends_use_the_read_gate, header_guard, in_a_target, unlinted_files_exist, words,
+         layout, sizes)
 
 # --- Sizes ---
 

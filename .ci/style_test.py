@@ -103,6 +103,13 @@ class Layers(unittest.TestCase):
         for path in ('core/raft/a.cc', 'sim/trace/raft_tracer.cc', 'sim/world/a_test.cc'):
             self.assertEqual(broken(rule, path, read), [], path)
 
+    def test_front_ends_name_no_raw_store(self):
+        rule = style.front_ends_use_the_read_gate
+        for text in ('host_.store().Find(k);\n', 'if (IsApplying()) {\n', 'const Replica& r;\n'):
+            self.assertEqual(broken(rule, 'node/redis/a.cc', text), [1], text)
+            self.assertEqual(broken(rule, 'node/run/a.cc', text), [], text)
+        self.assertEqual(broken(rule, 'core/service/a.h', 'const ReplicaStatus& s;\n'), [])
+
     def test_visibility(self):
         text = 'visibility = ["//visibility:public"],\n'
         self.assertEqual(broken(style.no_public_visibility, 'core/BUILD.bazel', text), [1])

@@ -13,8 +13,8 @@
 #include "absl/status/status.h"
 #include "absl/types/span.h"
 #include "core/etcd/read.h"
+#include "core/read/replica_status.h"
 #include "core/service/messages.h"
-#include "core/store/store.h"
 #include "core/types.h"
 
 namespace distdb::service {
@@ -30,23 +30,7 @@ class Host {
   virtual Time Now() const = 0;
   virtual uint64_t Random() = 0;
 
-  virtual const Store& store() const = 0;
-  // See Replica::IsApplying. Meanwhile the service is given no successful reply.
-  virtual bool IsApplying() const { return false; }
-  // The time of the log in milliseconds, on which leases expire.
-  virtual int64_t LogTime() const = 0;
-  // Whether the mode orders all writes in one log.
-  virtual bool HasLog() const = 0;
-  // Whether the store has an MVCC history, or all members can start one.
-  virtual bool MayKeepHistory() const = 0;
-  // Of the first entry of the log, and of new ones (core/entry_format.h).
-  virtual uint32_t FirstFormat() const = 0;
-  virtual uint32_t Format() const = 0;
-  // False while the node waits for a state transfer after losing its disk.
-  virtual bool HasData() const = 0;
-  // False at a member without a grant (core/grants.h).
-  virtual bool ServesData() const { return true; }
-  virtual bool HasGrants() const { return false; }
+  virtual const ReplicaStatus& status() const = 0;
   // False if the node knows no leader, or knows that it cannot commit.
   virtual bool HasLeader() const = 0;
 
@@ -66,13 +50,12 @@ class Host {
     return WireBytes(event.kv) +
            (event.previous.has_value() ? WireBytes(*event.previous) : 0);
   }
-  // Whether reading these would wait for the disk. If so, the host fetches them, and the stream
-  // IsPrefetching until it has tried. A caller asks once, and then reads in any case.
+  // Whether reading these would wait for the disk. If so, the host fetches them, and then calls
+  // OnFetched at the service's gate.
   virtual bool Prefetch(StreamId /*stream*/,
                         absl::Span<const Value> /*values*/) {
     return false;
   }
-  virtual bool IsPrefetching(StreamId /*stream*/) const { return false; }
   // Whether there is memory for another response of more than kSmallBytes.
   static constexpr size_t kSmallBytes = 32 * 1024;
   virtual bool HasRoom() const = 0;

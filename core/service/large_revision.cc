@@ -19,48 +19,49 @@ absl::Status EventsWereCompacted() {
 
 }  // namespace
 
-LargeRevision::LargeRevision(Host* host, StreamId stream, CreateWatch watch,
-                             uint64_t first, uint64_t end,
-                             KeyHistory::LastChance last_chance)
+LargeRevision::LargeRevision(const StoreView& view, Host* host, ReadGate* gate,
+                             StreamId stream, CreateWatch watch, uint64_t first,
+                             uint64_t end, KeyHistory::LastChance last_chance)
     : host_(*host),
+      gate_(*gate),
       stream_(stream),
       watch_(std::move(watch)),
-      revision_(host->store().history()->ChangeAt(first).revision),
-      header_revision_(host->store().history()->now()),
-      pin_(host->store().history()->Pin(revision_, SIZE_MAX,
-                                        std::move(last_chance))),
-      pinned_bytes_max_(PinnedBytesMax(*host->store().history(), revision_)),
-      first_(first - host->store().history()->FirstOf(revision_)),
+      revision_(view->history()->ChangeAt(first).revision),
+      header_revision_(view->history()->now()),
+      pin_(view->history()->Pin(revision_, SIZE_MAX, std::move(last_chance))),
+      pinned_bytes_max_(PinnedBytesMax(*view->history(), revision_)),
+      first_(first - view->history()->FirstOf(revision_)),
       end_(first_ + end - first),
       next_(first_),
       pace_(host, stream) {}
 
-absl::Status LargeRevision::CheckPin() {
-  const KeyHistory* const history = host_.store().history();
+absl::Status LargeRevision::CheckPin(const StoreView& view) {
+  const KeyHistory* const history = view->history();
   const bool holds_up_writes = history != nullptr &&
                                revision_ < history->compacted() &&
                                host_.IsShortOfSpace();
   if ((holds_up_writes && pace_.HasStalled()) ||
-      !pace_.Check(revision_, pinned_bytes_max_, bytes_left_))
+      !pace_.Check(view, revision_, pinned_bytes_max_, bytes_left_))
     return EventsWereCompacted();
   return absl::OkStatus();
 }
 
-absl::Status LargeRevision::Advance(size_t slice_bytes) {
+absl::Status LargeRevision::Advance(const StoreView& view, size_t slice_bytes) {
   DISTDB_CHECK(!is_done(), "a response ends once");
-  const KeyHistory* const history = pace_.store().history();
+  const KeyHistory* const history = pace_.SourceIn(view).history();
   if (history == nullptr || revision_ < history->intact())
     return EventsWereCompacted();
   const uint64_t base = history->FirstOf(revision_);
   if (base + end_ > history->end()) return EventsWereCompacted();
   pace_.NoteServed();
-  if (is_measured_) return Send(base, slice_bytes);
-  Measure(base, slice_bytes);
+  if (is_measured_) return Send(view, base, slice_bytes);
+  Measure(view, base, slice_bytes);
   return absl::OkStatus();
 }
 
-void LargeRevision::Measure(uint64_t base, size_t slice_bytes) {
-  const Store& store = pace_.store();
+void LargeRevision::Measure(const StoreView& view, uint64_t base,
+                            size_t slice_bytes) {
+  const Store& store = pace_.SourceIn(view);
   for (size_t work = 0; next_ < end_; ++next_, work += kChangeStepBytes) {
     if (work >= slice_bytes) return;
     const KeyChange& change = store.history()->ChangeAt(base + next_);
@@ -72,8 +73,9 @@ void LargeRevision::Measure(uint64_t base, size_t slice_bytes) {
   next_ = first_;
 }
 
-absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
-  const Store& store = pace_.store();
+absl::Status LargeRevision::Send(const StoreView& view, uint64_t base,
+                                 size_t slice_bytes) {
+  const Store& store = pace_.SourceIn(view);
   std::vector<KeyChange> changes;
   std::vector<Value> stored;
   size_t bytes = 0;
@@ -95,9 +97,9 @@ absl::Status LargeRevision::Send(uint64_t base, size_t slice_bytes) {
   // Only a state transfer that has replaced a corrupted store makes the passes differ.
   if (bytes > bytes_left_ || (next == end_ && bytes < bytes_left_))
     return EventsWereCompacted();
-  has_prefetched_ = !has_prefetched_ && !pace_.is_last_chance() &&
-                    host_.Prefetch(stream_, stored);
-  if (has_prefetched_) return absl::OkStatus();
+  if (!pace_.is_last_chance() &&
+      gate_.AwaitsValues(stream_, [&] { return std::move(stored); }))
+    return absl::OkStatus();
 
   WatchUpdate update{.id = watch_.id};
   ValueReader reader;

@@ -14,6 +14,7 @@
 #include <memory>
 
 #include "absl/status/status.h"
+#include "core/read/read_gate.h"
 #include "core/service/host.h"
 #include "core/service/messages.h"
 #include "core/service/pace.h"
@@ -23,17 +24,18 @@ namespace distdb::service {
 
 class LargeRevision {
  public:
-  // `host` outlives it. The changes from `first` to before `end` are of one revision, and the
+  // The pointers outlive it. The changes from `first` to before `end` are of one revision, and the
   // first is an event of the watch. See KeyHistory::Pin for `last_chance`.
-  LargeRevision(Host* host, StreamId stream, CreateWatch watch, uint64_t first,
+  LargeRevision(const StoreView& view, Host* host, ReadGate* gate,
+                StreamId stream, CreateWatch watch, uint64_t first,
                 uint64_t end, KeyHistory::LastChance last_chance);
 
   // Works for about `slice_bytes`. After an error, the response cannot be completed.
-  absl::Status Advance(size_t slice_bytes);
+  absl::Status Advance(const StoreView& view, size_t slice_bytes);
   bool is_done() const { return is_measured_ && bytes_left_ == 0; }
   // To be called regularly. Fails as Pace::Check does, or if its client has stalled while writes
   // need the space of its compacted revision.
-  absl::Status CheckPin();
+  absl::Status CheckPin(const StoreView& view);
   // For `last_chance`. After false it waits neither for its client nor for a prefetch.
   bool Keep(const KeyHistory::Remnant& remnant) { return pace_.Keep(remnant); }
   bool Hurries() const { return pace_.Hurries(bytes_left_); }
@@ -42,10 +44,11 @@ class LargeRevision {
 
  private:
   // `base` is the number of the revision's first change.
-  void Measure(uint64_t base, size_t slice_bytes);
-  absl::Status Send(uint64_t base, size_t slice_bytes);
+  void Measure(const StoreView& view, uint64_t base, size_t slice_bytes);
+  absl::Status Send(const StoreView& view, uint64_t base, size_t slice_bytes);
 
   Host& host_;
+  ReadGate& gate_;
   const StreamId stream_;
   const CreateWatch watch_;
   const Revision revision_;
@@ -58,7 +61,6 @@ class LargeRevision {
   uint64_t next_;
   size_t bytes_left_ = 0;  // Host::EventBytes.
   bool is_measured_ = false;
-  bool has_prefetched_ = false;  // The values of the next part.
   Pace pace_;
 };
 

@@ -32,14 +32,6 @@ etcd::Compare CreatedAt(const std::string& key, int64_t revision) {
           .number = revision};
 }
 
-void TellOwner(Host& host, StreamId stream, Revision revision,
-               const std::string& name, const etcd::KeyValueView& owner) {
-  ValueReader reader;
-  etcd::KeyValue copy = etcd::Copy(owner, reader);
-  if (!reader.ok()) return host.Fail(stream, reader.status());
-  host.Respond(stream, {revision, Owner{name, std::move(copy)}});
-}
-
 }  // namespace
 
 void Locks::Handle(const Context& context, Acquire call) {
@@ -65,9 +57,15 @@ void Locks::Enqueue(const Context& context, const Acquire& call) {
                                      ? previous->lineage.create_revision
                                      : response.revision;
         const Client waiter{context, name, key, created, response.revision};
-        if (enqueuing_.erase(context.stream) > 0) return Listen(waiter);
-        // An older key may be that of a retry, which has overtaken this attempt.
-        if (!previous.has_value()) Withdraw(waiter);
+        const bool is_new = !previous.has_value();
+        reads_.FollowWrite(context.stream,
+                           [this, waiter, is_new](const StoreView& view) {
+                             if (enqueuing_.erase(waiter.context.stream) > 0)
+                               return Listen(view, waiter);
+                             // An older key may be that of a retry, which has overtaken this
+                             // attempt.
+                             if (is_new) Withdraw(waiter);
+                           });
       });
 }
 
@@ -90,19 +88,21 @@ void Locks::Handle(const Context& context, Proclaim call) {
 }
 
 void Locks::Handle(const Context& context, const FindOwner& call) {
-  calls_.Barrier(context, /*serializable=*/false, [=, this] {
-    Listen(
-        {.context = context, .name = call.name, .asks_once = !call.observes});
-  });
+  calls_.Barrier(context, /*serializable=*/false,
+                 [=, this](const StoreView& view) {
+                   Listen(view, {.context = context,
+                                 .name = call.name,
+                                 .asks_once = !call.observes});
+                 });
 }
 
-void Locks::Listen(Client client) {
-  Publish();
+void Locks::Listen(const StoreView& view, Client client) {
+  Publish(view);
   client.since = published_;
   clients_[client.context.stream] = client;
   queues_.try_emplace(client.name, Queue{Contenders(QueueOf(client.name))})
       .first->second.streams.insert(client.context.stream);
-  Schedule(client.name, {published_});
+  Schedule(view, client.name, {published_});
 }
 
 void Locks::Unlisten(const Client& client) {
@@ -114,9 +114,9 @@ void Locks::Unlisten(const Client& client) {
   unfinished_.erase(client.name);
 }
 
-void Locks::Publish() {
+void Locks::Publish(const StoreView& view) {
   constexpr size_t kPassedPerQueue = 64;
-  const KeyHistory* const history = host_.store().history();
+  const KeyHistory* const history = view->history();
   if (history == nullptr) return;
   const Revision first = std::exchange(published_, history->now()) + 1;
   for (const Client& waiter : std::exchange(failed_withdrawals_, {}))
@@ -141,25 +141,27 @@ void Locks::Publish() {
         changed[std::string(key.substr(0, end))].insert(change.revision);
     }
   }
-  for (auto& [name, revisions] : changed) Schedule(name, std::move(revisions));
+  for (auto& [name, revisions] : changed)
+    Schedule(view, name, std::move(revisions));
 }
 
-void Locks::Schedule(const std::string& name, std::set<Revision> revisions) {
+void Locks::Schedule(const StoreView& view, const std::string& name,
+                     std::set<Revision> revisions) {
   queues_.at(name).revisions.merge(revisions);
-  if (unfinished_.insert(name).second) Serve(name);
+  if (unfinished_.insert(name).second) Serve(view, name);
 }
 
-void Locks::Tick() {
+void Locks::Tick(const StoreView& view) {
   // A node that has found its state corrupted has no history.
-  if (host_.store().history() == nullptr) unfinished_.clear();
+  if (view->history() == nullptr) unfinished_.clear();
   if (unfinished_.empty()) return;
   const auto next = unfinished_.upper_bound(last_served_);
   last_served_ = *(next == unfinished_.end() ? unfinished_.begin() : next);
-  Serve(last_served_);
+  Serve(view, last_served_);
 }
 
-void Locks::Serve(const std::string& name) {
-  const KeyHistory& history = *host_.store().history();
+void Locks::Serve(const StoreView& view, const std::string& name) {
+  const KeyHistory& history = *view->history();
   auto& [contenders, streams, revisions, round_end, pin] = queues_.at(name);
   if (*revisions.begin() < history.intact() ||
       *revisions.rbegin() > history.now()) {
@@ -171,7 +173,7 @@ void Locks::Serve(const std::string& name) {
     const Revision revision = *revisions.begin();
     if (round_end == 0) round_end = *revisions.rbegin();
     std::optional<etcd::KeyValueView> owner;
-    if (!contenders.FindOwner(revision, host_.store(), budget, owner)) {
+    if (!contenders.FindOwner(revision, *view, budget, owner)) {
       pin = history.Pin(revision);
       return;
     }
@@ -198,7 +200,7 @@ void Locks::Announce(const std::string& name, Revision revision,
       if (owner == nullptr) {
         host_.Fail(stream, absl::UnknownError("election: no leader"));
       } else {
-        TellOwner(host_, stream, revision, name, *owner);
+        TellOwner(stream, revision, name, *owner);
       }
       Unlisten(client);
     } else if (!client.key.empty()) {
@@ -206,31 +208,62 @@ void Locks::Announce(const std::string& name, Revision revision,
       if (owner == nullptr ||
           owner->lineage.create_revision >= client.create_revision)
         Grant(client);
-    } else if (host_.Unread(stream) > Watches::kUnreadBytesMax) {
+    } else if (host_.Unread(stream) + client.untold_bytes >
+               Watches::kUnreadBytesMax) {
       host_.Fail(stream,
                  absl::AbortedError(
                      "the client is reading too slowly; call Observe again"));
     } else if (owner != nullptr &&
                owner->lineage.mod_revision != client.mod_revision) {
       client.mod_revision = owner->lineage.mod_revision;
-      TellOwner(host_, stream, revision, name, *owner);
+      TellOwner(stream, revision, name, *owner);
     }
   }
 }
 
+void Locks::TellOwner(StreamId stream, Revision revision,
+                      const std::string& name,
+                      const etcd::KeyValueView& owner) {
+  const size_t bytes =
+      sizeof(Owner) + owner.key.size() + owner.value.inline_bytes().size();
+  clients_.at(stream).untold_bytes += bytes;
+  ReadNeeds needs = ReadNeeds::AfterWrite();
+  if (owner.value.is_stored()) {
+    needs.disk_timeout = host_.status().RequestTimeout();
+    needs.values = [value = owner.value.stored()](const StoreView&) {
+      return std::vector{value};
+    };
+  }
+  reads_.Read(stream, std::move(needs),
+              [=, this, key = std::string(owner.key), lineage = owner.lineage,
+               value = HeldValue(owner.value)](const StoreView&) {
+                ValueReader reader;
+                etcd::KeyValue copy{key, reader.Read(value), lineage};
+                if (!reader.ok()) return host_.Fail(stream, reader.status());
+                // Until it is told, a waiter whose call ends gives up its key.
+                Client& client = clients_.at(stream);
+                client.key.clear();
+                client.untold_bytes -= bytes;
+                host_.Respond(stream, {revision, Owner{name, std::move(copy)}});
+              });
+}
+
 void Locks::Grant(const Client& waiter) {
   Unlisten(waiter);
-  calls_.Barrier(waiter.context, /*serializable=*/false, [this, waiter] {
-    const StreamId stream = waiter.context.stream;
-    clients_.erase(stream);
-    const EntryPtr entry = host_.store().entries().Find(waiter.key);
-    if (entry == nullptr ||
-        LineageOf(*entry).create_revision != waiter.create_revision)
-      return host_.Fail(stream,
-                        absl::UnknownError("mutex: session is expired"));
-    TellOwner(host_, stream, host_.store().history()->now(), waiter.name,
-              {waiter.key, entry->value, LineageOf(*entry)});
-  });
+  calls_.Barrier(
+      waiter.context, /*serializable=*/false,
+      [this, waiter](const StoreView& view) {
+        const StreamId stream = waiter.context.stream;
+        const EntryPtr entry = view->entries().Find(waiter.key);
+        if (entry == nullptr ||
+            LineageOf(*entry).create_revision != waiter.create_revision) {
+          clients_.erase(stream);
+          return host_.Fail(stream,
+                            absl::UnknownError("mutex: session is expired"));
+        }
+        TellOwner(stream, view->history()->now(), waiter.name,
+                  {waiter.key, entry->value, LineageOf(*entry)});
+      });
 }
 
 void Locks::End(StreamId stream) {

@@ -24,18 +24,18 @@ namespace distdb::service {
 
 class Locks {
  public:
-  // All three outlive it.
-  Locks(Host* host, Steps* steps, MvccCalls* calls)
-      : host_(*host), steps_(*steps), calls_(*calls) {}
+  // The pointers outlive it.
+  Locks(Host* host, Steps* steps, Reads* reads, MvccCalls* calls)
+      : host_(*host), steps_(*steps), reads_(*reads), calls_(*calls) {}
 
   void Handle(const Context& context, Acquire call);
   void Handle(const Context& context, Proclaim call);
   void Handle(const Context& context, const FindOwner& call);
 
   // Serves the waiters and observers of the queues that have changed.
-  void Publish();
+  void Publish(const StoreView& view);
   // Continues with a queue that has too many keys for one step.
-  void Tick();
+  void Tick(const StoreView& view);
   Time NextDeadline() const { return unfinished_.empty() ? kNever : Time(0); }
   // Whether its key is on the way into the log. That step must outlive the stream.
   bool IsEnqueuing(StreamId stream) const {
@@ -48,12 +48,13 @@ class Locks {
   struct Client {
     Context context;
     std::string name;
-    std::string key;  // Empty for an observer.
+    std::string key;  // Empty for an observer, and once it is the owner.
     // Of the key that a waiter has put, or that an observer got last.
     Revision create_revision = 0;
     Revision mod_revision = 0;
     Revision since = 0;  // The owners of earlier revisions do not concern it.
-    bool asks_once = false;  // The call is Leader.
+    bool asks_once = false;   // The call is Leader.
+    size_t untold_bytes = 0;  // Of the responses that wait for the disk.
   };
   struct Queue {
     Contenders contenders;
@@ -68,20 +69,25 @@ class Locks {
   void Enqueue(const Context& context, const Acquire& call);
   // Deletes the key, unless it has been written again.
   void Withdraw(const Client& waiter);
-  void Listen(Client client);
+  void Listen(const StoreView& view, Client client);
   void Unlisten(const Client& client);
   // Confirms with a linearizable read that the waiter still has its key.
   void Grant(const Client& waiter);
   // `revisions`: of changes in this queue, which has clients.
-  void Schedule(const std::string& name, std::set<Revision> revisions);
+  void Schedule(const StoreView& view, const std::string& name,
+                std::set<Revision> revisions);
   // Takes one slice. `name` must outlive the queue.
-  void Serve(const std::string& name);
+  void Serve(const StoreView& view, const std::string& name);
   // `owner` is null if the queue has no key.
   void Announce(const std::string& name, Revision revision,
                 const etcd::KeyValueView* owner, bool grants);
+  // Responds once the owner's value has been fetched from the disk.
+  void TellOwner(StreamId stream, Revision revision, const std::string& name,
+                 const etcd::KeyValueView& owner);
 
   Host& host_;
   Steps& steps_;
+  Reads& reads_;
   MvccCalls& calls_;
   Revision published_ = 0;
   std::set<StreamId> enqueuing_;

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -75,7 +74,7 @@ class ValuesOfWrite {
       : store_(store) {
     std::visit([this](const auto& each) { this->Add(each); }, write);
   }
-  const std::vector<Value>& all() const { return values_; }
+  std::vector<Value> Take() { return std::move(values_); }
 
  private:
   static bool ReadsNothing(const etcd::Operation& operation) {
@@ -153,43 +152,38 @@ absl::StatusOr<AuthInfo> Describe(const AuthTable& table,
 }  // namespace
 
 void MvccCalls::Barrier(const Context& context, bool serializable,
-                        std::function<void()> then) {
-  Command command = Get{.stale = serializable};
-  if (host_.store().history() == nullptr) {
+                        ReadGate::Serve then) {
+  if (!host_.status().HasHistory()) {
     // The clients of an older cluster may have seen log indexes as revisions.
-    command = host_.FirstFormat() >= kEntryFormat2
-                  ? AsCommand(etcd::BeginAtOne())
-                  : AsCommand(etcd::Begin());
+    return reads_.ReadAfter(host_.status().FirstFormat() >= kEntryFormat2
+                                ? AsCommand(etcd::BeginAtOne())
+                                : AsCommand(etcd::Begin()),
+                            context, std::move(then));
   }
-  steps_.Execute(context, std::move(command),
-                 [this, stream = context.stream, authorize = context.authorize,
-                  then = std::move(then)](Reply& reply) {
-                   // It may have begun since the replica served the read.
-                   if (host_.store().is_restoring())
-                     reply.status = RestoreInProgress();
-                   if (reply.status.ok() && authorize != nullptr)
-                     reply.status = authorize();
-                   if (!reply.status.ok())
-                     return host_.Fail(stream, reply.status);
-                   then();
-                 });
+  ReadNeeds needs = context.LocalNeeds();
+  needs.freshness = serializable ? ReadNeeds::Freshness::kSerializable
+                                 : ReadNeeds::Freshness::kLinearizable;
+  reads_.Read(context.stream, std::move(needs), std::move(then));
 }
 
 void MvccCalls::Write(const Context& context, const etcd::Request& request,
                       OnResponse then) {
-  if (host_.store().history() == nullptr &&
-      (host_.FirstFormat() >= kEntryFormat2 || context.account.has_value())) {
-    return Barrier(context, /*serializable=*/false,
-                   [=, this] { Write(context, request, then); });
+  if (!host_.status().HasHistory() &&
+      (host_.status().FirstFormat() >= kEntryFormat2 ||
+       context.account.has_value())) {
+    return Barrier(
+        context, /*serializable=*/false,
+        [=, this](const StoreView&) { Write(context, request, then); });
   }
   if (HasUnrestricted(context.user.get(), kRightToWrite) ||
       etcd::LeasesOf(request).empty())
     return Propose(context, request, std::move(then));
-  if (host_.Format() >= kEntryFormat2)
+  if (host_.status().Format() >= kEntryFormat2)
     return Propose(context, Restrict(request, *context.user), std::move(then));
-  auto check = [this, context, request, then = std::move(then)] {
+  auto check = [this, context, request,
+                then = std::move(then)](const StoreView& view) {
     if (!etcd::MayAccessKeysOf(context.user.get(), kRightToWrite,
-                               etcd::LeasesOf(request), host_.store()))
+                               etcd::LeasesOf(request), *view))
       return host_.Fail(context.stream, PermissionDenied());
     Propose(context, request, then);
   };
@@ -200,9 +194,9 @@ void MvccCalls::Write(const Context& context, const etcd::Request& request,
 
 void MvccCalls::Propose(const Context& context, const etcd::Request& request,
                         OnResponse then) {
-  Transaction command =
-      AsCommand(request, host_.Format() >= kEntryFormat2 ? context.account
-                                                         : std::nullopt);
+  Transaction command = AsCommand(
+      request, host_.status().Format() >= kEntryFormat2 ? context.account
+                                                        : std::nullopt);
   if (command.operations[0].value.size() > request_bytes_max_) {
     return host_.Fail(context.stream, absl::InvalidArgumentError(
                                           "etcdserver: request is too large"));
@@ -213,8 +207,13 @@ void MvccCalls::Propose(const Context& context, const etcd::Request& request,
         absl::StatusOr<etcd::Answer> answer = AnswerOf(reply);
         if (!answer.ok()) return host_.Fail(stream, answer.status());
         // Only a client's own transaction or delete reads a range.
-        if (!answer->deferred.empty())
-          return scans_.StartAnswer(stream, *std::move(answer));
+        if (!answer->deferred.empty()) {
+          auto start = [this, stream, outline = *std::move(answer)](
+                           const StoreView& view) mutable {
+            scans_.StartAnswer(view, stream, std::move(outline));
+          };
+          return reads_.FollowWrite(stream, std::move(start));
+        }
         absl::StatusOr<Response> response = ToResponse(*std::move(answer));
         if (!response.ok()) return host_.Fail(stream, response.status());
         then(*std::move(response));
@@ -223,35 +222,36 @@ void MvccCalls::Propose(const Context& context, const etcd::Request& request,
 
 void MvccCalls::Handle(const Context& context, const etcd::Request& write) {
   // The response is read when the write is applied, which must not wait for the disk.
-  if (host_.store().history() != nullptr && !host_.IsApplying())
-    host_.Prefetch(context.stream, ValuesOfWrite(write, host_.store()).all());
-  if (!host_.IsPrefetching(context.stream))
-    return WriteAndRespond(context, write);
-  WriteAfterPrefetch(context, std::make_shared<etcd::Request>(write),
-                     host_.Now());
+  std::vector<Value> values;
+  reads_.gate().TryRead(kOnceLoaded, [&](const StoreView& view) {
+    if (view->history() != nullptr) values = ValuesOfWrite(write, *view).Take();
+  });
+  if (reads_.gate().Prefetch(context.stream, values))
+    return WriteOnceFetched(context, write, std::move(values));
+  WriteAndRespond(context, write);
 }
 
-void MvccCalls::WriteAfterPrefetch(Context context,
-                                   std::shared_ptr<const etcd::Request> write,
-                                   Time since) {
-  const Duration waited = host_.Now() - since;
+void MvccCalls::WriteOnceFetched(Context context, const etcd::Request& write,
+                                 std::vector<Value> values) {
   // A client with a longer deadline is better served by another node.
-  if (waited >= (context.timeout > 0
-                     ? std::min(context.timeout, Context::kDefaultTimeout)
-                     : Context::kDefaultTimeout)) {
-    return host_.Fail(
-        context.stream,
-        absl::UnavailableError("this node's disk is unresponsive, so the "
-                               "request was not applied; use another node"));
-  }
-  if (host_.IsPrefetching(context.stream)) {
-    return steps_.Yield(
-        context.stream,
-        [=, this] { WriteAfterPrefetch(context, write, since); },
-        std::max(kMillisecond, waited / 16));
-  }
-  if (context.timeout > 0) context.timeout -= waited;
-  WriteAndRespond(context, *write);
+  const Duration patience =
+      context.timeout > 0 ? std::min(context.timeout, Context::kDefaultTimeout)
+                          : Context::kDefaultTimeout;
+  // The log checks the rest.
+  reads_.Read(
+      context.stream,
+      {.freshness = ReadNeeds::Freshness::kLocal,
+       .timeout = context.timeout,
+       .allowed = kOnceLoaded,
+       .values = [values =
+                      std::move(values)](const StoreView&) { return values; },
+       .disk_timeout = patience},
+      [this, context, write, since = host_.Now()](const StoreView&) mutable {
+        if (context.timeout > 0)
+          context.timeout =
+              std::max<Duration>(since + context.timeout - host_.Now(), 1);
+        WriteAndRespond(context, write);
+      });
 }
 
 void MvccCalls::WriteAndRespond(const Context& context,
@@ -262,24 +262,34 @@ void MvccCalls::WriteAndRespond(const Context& context,
 }
 
 void MvccCalls::Handle(const Context& context, Read read) {
-  auto serve = [this, stream = context.stream, range = std::move(read.range)] {
-    ServeRange(stream, range);
+  auto serve = [this, stream = context.stream, again = context.LocalNeeds(),
+                range = std::move(read.range)](const StoreView& view) {
+    ServeRange(view, stream, again, range);
   };
   Barrier(context, read.serializable, std::move(serve));
 }
 
-void MvccCalls::ServeRange(StreamId stream, const etcd::Range& range) {
-  if (const auto refusal = etcd::CheckRevision(range.revision, host_.store()))
+void MvccCalls::AwaitRoom(StreamId stream, const ReadNeeds& again,
+                          const ReadGate::Serve& then) {
+  steps_.AwaitRoom(stream, [=, this] { reads_.Read(stream, again, then); });
+}
+
+void MvccCalls::ServeRange(const StoreView& view, StreamId stream,
+                           const ReadNeeds& again, const etcd::Range& range) {
+  if (const auto refusal = etcd::CheckRevision(range.revision, *view))
     return host_.Fail(stream, ToStatus(*refusal));
   ValueReader reader;
   size_t budget = scans_.slice_bytes();
   const std::optional<etcd::Found> found =
-      etcd::ReadWithin(budget, range, host_.store(), reader);
+      etcd::ReadWithin(budget, range, *view, reader);
   if (!found.has_value() ||
-      host_.Prefetch(stream, StoredValuesOf(range, found->kvs)))
-    return scans_.StartRange(stream, range);
-  if (!steps_.HasRoomFor(ResponseBytes(*found, range.keys_only)))
-    return steps_.AwaitRoom(stream, [=, this] { ServeRange(stream, range); });
+      reads_.gate().Prefetch(stream, StoredValuesOf(range, found->kvs)))
+    return scans_.StartRange(view, stream, range);
+  if (!steps_.HasRoomFor(ResponseBytes(*found, range.keys_only))) {
+    return AwaitRoom(stream, again, [=, this](const StoreView& later) {
+      ServeRange(later, stream, again, range);
+    });
+  }
   etcd::RangeAnswer answer = etcd::Copy(*found, range.keys_only, reader);
   if (!reader.ok()) return host_.Fail(stream, reader.status());
   host_.Respond(stream, {revision(), std::move(answer)});
@@ -289,25 +299,27 @@ void MvccCalls::Handle(const Context& context, Transact call) {
   const absl::Status valid = ValidateOperations(call.txn);
   if (!valid.ok()) return host_.Fail(context.stream, valid);
   if (etcd::IsReadOnly(call.txn)) {
-    auto serve = [this, stream = context.stream, txn = std::move(call.txn)] {
-      ServeTxn(stream, txn);
+    auto serve = [this, stream = context.stream, again = context.LocalNeeds(),
+                  txn = std::move(call.txn)](const StoreView& view) {
+      ServeTxn(view, stream, again, txn);
     };
     return Barrier(context, call.serializable, std::move(serve));
   }
   Handle(context, etcd::Request(std::move(call.txn)));
 }
 
-void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
-  const Store& store = host_.store();
+void MvccCalls::ServeTxn(const StoreView& view, StreamId stream,
+                         const ReadNeeds& again, const etcd::Txn& txn) {
+  const Store& store = *view;
   ValueReader reader;
   size_t budget = scans_.slice_bytes();
   etcd::Comparison comparison(txn.compares, store);
   std::optional<bool> succeeds;
-  if (!host_.Prefetch(stream, comparison.NextValues(store, budget)))
+  if (!reads_.gate().Prefetch(stream, comparison.NextValues(store, budget)))
     succeeds = comparison.Next(store, budget, reader);
   if (!reader.ok()) return host_.Fail(stream, reader.status());
   if (!succeeds.has_value())
-    return scans_.StartTxn(stream, txn, ResponseBytesMax(store));
+    return scans_.StartTxn(view, stream, txn, ResponseBytesMax(store));
   etcd::TxnAnswer answer{.succeeded = *succeeds};
   const auto branch =
       RangesOfBranch(txn, *succeeds, store.history()->compacted(), revision());
@@ -323,13 +335,16 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
     // One value may be larger than a slice.
     if (!one.has_value() || absl::IsResourceExhausted(reader.status()) ||
         (!found.empty() && bytes > scans_.slice_bytes()) ||
-        host_.Prefetch(stream, StoredValuesOf(range, one->kvs))) {
-      return scans_.StartTxn(stream, txn, ResponseBytesMax(store));
+        reads_.gate().Prefetch(stream, StoredValuesOf(range, one->kvs))) {
+      return scans_.StartTxn(view, stream, txn, ResponseBytesMax(store));
     }
     found.push_back(*std::move(one));
   }
-  if (!steps_.HasRoomFor(bytes))
-    return steps_.AwaitRoom(stream, [=, this] { ServeTxn(stream, txn); });
+  if (!steps_.HasRoomFor(bytes)) {
+    return AwaitRoom(stream, again, [=, this](const StoreView& later) {
+      ServeTxn(later, stream, again, txn);
+    });
+  }
   for (size_t i = 0; i < ranges.size(); ++i) {
     answer.responses.push_back(
         {revision(), etcd::Copy(found[i], ranges[i].keys_only, reader)});
@@ -341,13 +356,12 @@ void MvccCalls::ServeTxn(StreamId stream, const etcd::Txn& txn) {
 void MvccCalls::Handle(const Context& context, etcd::Compact call) {
   // An operator who has emptied a full store compacts next. That is no error where
   // MemoryGate::Relief was quicker, which leaves a revision without changes.
-  const KeyHistory* const history = host_.store().history();
-  const Revision done = history == nullptr ? 0 : history->compacted();
+  const Revision done = host_.status().CountHistory().compacted;
   const auto asked = static_cast<Revision>(call.revision);
   if (done > 1 && (asked == done || asked + 1 == done) &&
-      history->FirstOf(done) == history->FirstOf(done + 1)) {
+      !host_.status().HasChangesAt(done)) {
     return Barrier(context, /*serializable=*/false,
-                   [this, stream = context.stream] {
+                   [this, stream = context.stream](const StoreView&) {
                      host_.Respond(stream, {revision()});
                    });
   }
@@ -366,8 +380,8 @@ void MvccCalls::Handle(const Context& context, etcd::LeaseGrant grant) {
 
 void MvccCalls::Handle(const Context& context, etcd::LeaseKeepAlive renewal) {
   // A key that this node lacks yet is seen at the next renewal.
-  if (!etcd::MayAccessKeysOf(context.user.get(), kRightToWrite, {renewal.id},
-                             host_.store()))
+  if (!host_.status().MayAccessKeysOf(context.user.get(), kRightToWrite,
+                                      {renewal.id}))
     return host_.Fail(context.stream, PermissionDenied());
   Write(context, renewal,
         [this, context, renewal, sent_at = host_.Now()](Response response) {
@@ -375,7 +389,7 @@ void MvccCalls::Handle(const Context& context, etcd::LeaseKeepAlive renewal) {
           // The leader is about to revoke or extend an overdue lease. A client that
           // got TTL 0 now would give up a lease that may live on.
           const bool is_overdue =
-              ttl == 0 && host_.store().leases()->Find(renewal.id) != nullptr;
+              ttl == 0 && host_.status().HasLease(renewal.id);
           const bool is_outdated =
               ttl > 0 && (host_.Now() - sent_at) / kSecond >= ttl;
           if (is_overdue || is_outdated) {
@@ -388,47 +402,51 @@ void MvccCalls::Handle(const Context& context, etcd::LeaseKeepAlive renewal) {
 }
 
 void MvccCalls::Handle(const Context& context, TimeToLive call) {
-  Barrier(context, /*serializable=*/false, [this, context, call] {
-    if (call.keys && !etcd::MayAccessKeysOf(context.user.get(), kRightToRead,
-                                            {call.lease}, host_.store()))
-      return host_.Fail(context.stream, PermissionDenied());
-    LeaseStatus status{.id = call.lease};
-    if (const Lease* lease = host_.store().leases()->Find(call.lease)) {
-      status.ttl =
-          std::max<int64_t>(lease->ends_at - host_.LogTime(), 0) / kMsPerSecond;
-      status.granted_ttl = lease->ttl;
-      if (call.keys) status.keys.assign(lease->keys.begin(), lease->keys.end());
-    }
-    host_.Respond(context.stream, {revision(), std::move(status)});
-  });
+  Barrier(context, /*serializable=*/false,
+          [this, context, call](const StoreView& view) {
+            if (call.keys &&
+                !etcd::MayAccessKeysOf(context.user.get(), kRightToRead,
+                                       {call.lease}, *view))
+              return host_.Fail(context.stream, PermissionDenied());
+            LeaseStatus status{.id = call.lease};
+            if (const Lease* lease = view->leases()->Find(call.lease)) {
+              status.ttl = std::max<int64_t>(
+                               lease->ends_at - host_.status().LogTime(), 0) /
+                           kMsPerSecond;
+              status.granted_ttl = lease->ttl;
+              if (call.keys)
+                status.keys.assign(lease->keys.begin(), lease->keys.end());
+            }
+            host_.Respond(context.stream, {revision(), std::move(status)});
+          });
 }
 
 void MvccCalls::Handle(const Context& context, ListLeases /*call*/) {
-  Barrier(context, /*serializable=*/false, [this, stream = context.stream] {
-    LeaseList list;
-    for (const auto& [id, lease] : host_.store().leases()->all())
-      list.ids.push_back(id);
-    host_.Respond(stream, {revision(), std::move(list)});
-  });
+  Barrier(context, /*serializable=*/false,
+          [this, stream = context.stream](const StoreView& view) {
+            LeaseList list;
+            for (const auto& [id, lease] : view->leases()->all())
+              list.ids.push_back(id);
+            host_.Respond(stream, {revision(), std::move(list)});
+          });
 }
 
 void MvccCalls::Handle(const Context& context, HashKv call) {
   Barrier(context, /*serializable=*/true,
-          [this, stream = context.stream, call] {
-            const Store& store = host_.store();
-            if (const auto refusal = etcd::CheckRevision(call.revision, store))
+          [this, stream = context.stream, call](const StoreView& view) {
+            if (const auto refusal = etcd::CheckRevision(call.revision, *view))
               return host_.Fail(stream, ToStatus(*refusal));
-            scans_.StartHash(stream, call.revision);
+            scans_.StartHash(view, stream, call.revision);
           });
 }
 
 void MvccCalls::Handle(const Context& context, ReadAuth call) {
-  Barrier(
-      context, /*serializable=*/false, [this, stream = context.stream, call] {
-        absl::StatusOr<AuthInfo> info = Describe(host_.store().auth(), call);
-        if (!info.ok()) return host_.Fail(stream, info.status());
-        host_.Respond(stream, {revision(), *std::move(info)});
-      });
+  Barrier(context, /*serializable=*/false,
+          [this, stream = context.stream, call](const StoreView& view) {
+            absl::StatusOr<AuthInfo> info = Describe(view->auth(), call);
+            if (!info.ok()) return host_.Fail(stream, info.status());
+            host_.Respond(stream, {revision(), *std::move(info)});
+          });
 }
 
 }  // namespace distdb::service

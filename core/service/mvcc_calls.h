@@ -9,11 +9,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
+#include <vector>
 
 #include "core/etcd/request.h"
 #include "core/service/host.h"
 #include "core/service/messages.h"
+#include "core/service/reads.h"
 #include "core/service/scans.h"
 #include "core/service/steps.h"
 
@@ -22,9 +23,11 @@ namespace distdb::service {
 class MvccCalls {
  public:
   // The pointers outlive it.
-  MvccCalls(Host* host, Steps* steps, Scans* scans, size_t request_bytes_max)
+  MvccCalls(Host* host, Steps* steps, Reads* reads, Scans* scans,
+            size_t request_bytes_max)
       : host_(*host),
         steps_(*steps),
+        reads_(*reads),
         scans_(*scans),
         request_bytes_max_(request_bytes_max) {}
 
@@ -45,8 +48,7 @@ class MvccCalls {
   //
   // Calls `then` once the store has all that this read must see. The read stays
   // linearizable if it looks at the store later.
-  void Barrier(const Context& context, bool serializable,
-               std::function<void()> then);
+  void Barrier(const Context& context, bool serializable, ReadGate::Serve then);
   // Calls `then` once the request is applied.
   using OnResponse = std::function<void(Response response)>;
   void Write(const Context& context, const etcd::Request& request,
@@ -55,19 +57,24 @@ class MvccCalls {
   int64_t DrawLeaseId();
 
  private:
-  // The wait, which began at `since`, counts towards the request's timeout.
-  void WriteAfterPrefetch(Context context,
-                          std::shared_ptr<const etcd::Request> write,
-                          Time since);
+  // The wait counts towards the request's timeout.
+  void WriteOnceFetched(Context context, const etcd::Request& write,
+                        std::vector<Value> values);
   void WriteAndRespond(const Context& context, const etcd::Request& write);
   void Propose(const Context& context, const etcd::Request& request,
                OnResponse then);
-  void ServeRange(StreamId stream, const etcd::Range& range);
-  void ServeTxn(StreamId stream, const etcd::Txn& txn);
-  Revision revision() const { return host_.store().history()->now(); }
+  // After a wait for memory, these pass the gate `again`.
+  void ServeRange(const StoreView& view, StreamId stream,
+                  const ReadNeeds& again, const etcd::Range& range);
+  void ServeTxn(const StoreView& view, StreamId stream, const ReadNeeds& again,
+                const etcd::Txn& txn);
+  void AwaitRoom(StreamId stream, const ReadNeeds& again,
+                 const ReadGate::Serve& then);
+  Revision revision() const { return host_.status().revision(); }
 
   Host& host_;
   Steps& steps_;
+  Reads& reads_;
   Scans& scans_;
   const size_t request_bytes_max_;
 };

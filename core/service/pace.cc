@@ -25,8 +25,9 @@ bool Pace::Keep(const KeyHistory::Remnant& remnant) {
   return false;
 }
 
-bool Pace::Check(Revision oldest, size_t pinned_bytes_max, size_t bytes_left) {
-  const KeyHistory* const history = store().history();
+bool Pace::Check(const StoreView& view, Revision oldest,
+                 size_t pinned_bytes_max, size_t bytes_left) {
+  const KeyHistory* const history = SourceIn(view).history();
   if (remnant_ == nullptr && history != nullptr &&
       oldest >= history->compacted())
     return true;

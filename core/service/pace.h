@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <memory>
 
+#include "core/read/store_view.h"
 #include "core/service/host.h"
 #include "core/types.h"
 
@@ -29,8 +30,8 @@ class Pace {
       : host_(host), stream_(stream), served_at_(host->Now()) {}
 
   // What the response is read from.
-  const Store& store() const {
-    return remnant_ == nullptr ? host_->store() : *remnant_;
+  const Store& SourceIn(const StoreView& view) const {
+    return remnant_ == nullptr ? *view : *remnant_;
   }
   void NoteServed() { served_at_ = host_->Now(); }
   // See stall.h.
@@ -38,7 +39,8 @@ class Pace {
 
   // To be called regularly, with the oldest revision that the response reads. False: it must fail.
   // If `pinned_bytes_max` is SIZE_MAX, it fails instead of hurrying.
-  bool Check(Revision oldest, size_t pinned_bytes_max, size_t bytes_left);
+  bool Check(const StoreView& view, Revision oldest, size_t pinned_bytes_max,
+             size_t bytes_left);
   // The revision is about to be discarded. False: there is no memory for the remnant, so the
   // response must be completed now.
   bool Keep(const KeyHistory::Remnant& remnant);

@@ -14,7 +14,8 @@ namespace {
 // There is no catch-all, so that a new request does not compile without a rule.
 class Rules {
  public:
-  Rules(const User* user, const Store& store) : user_(user), store_(store) {}
+  Rules(const User* user, const ReplicaStatus& status)
+      : user_(user), status_(status) {}
 
   template <typename Is>
   requires requires(const User* user, const Is& is) { etcd::Permits(user, is); }
@@ -39,7 +40,7 @@ class Rules {
   }
   bool operator()(const TimeToLive& call) const {
     return !call.keys ||
-           etcd::MayAccessKeysOf(user_, kRightToRead, {call.lease}, store_);
+           status_.MayAccessKeysOf(user_, kRightToRead, {call.lease});
   }
   bool operator()(const ReadAuth& read) const {
     if (read.what == ReadAuth::What::kStatus ||
@@ -48,7 +49,7 @@ class Rules {
     if (!user_->is_replicated) return false;
     if (read.what == ReadAuth::What::kUser) return read.name == user_->name;
     return read.what == ReadAuth::What::kRole &&
-           store_.auth().users().at(user_->name).roles.contains(read.name);
+           status_.users().users().at(user_->name).roles.contains(read.name);
   }
 
   // These name no keys. The keys of a lease are checked against the store.
@@ -65,7 +66,7 @@ class Rules {
   }
 
   const User* user_;
-  const Store& store_;
+  const ReplicaStatus& status_;
 };
 
 // Open watches outlive the credentials that created them.
@@ -78,16 +79,17 @@ bool NeedsCredentials(const Request& request) {
 
 }  // namespace
 
-bool Permits(const User* user, const Request& request, const Store& store) {
-  return user == nullptr || std::visit(Rules(user, store), request);
+bool Permits(const User* user, const Request& request,
+             const ReplicaStatus& status) {
+  return user == nullptr || std::visit(Rules(user, status), request);
 }
 
 absl::Status Authorize(const etcd::Account& account, const Request& request,
-                       const Store& store) {
+                       const ReplicaStatus& status) {
   if (!NeedsCredentials(request)) return absl::OkStatus();
-  const auto user = etcd::Authenticate(account, store.auth());
+  const auto user = etcd::Authenticate(account, status.users());
   if (!user.ok()) return user.status();
-  if (!Permits(user->get(), request, store)) return PermissionDenied();
+  if (!Permits(user->get(), request, status)) return PermissionDenied();
   return absl::OkStatus();
 }
 

@@ -9,18 +9,19 @@
 #include "absl/status/status.h"
 #include "core/etcd/permissions.h"
 #include "core/etcd/request.h"
+#include "core/read/replica_status.h"
 #include "core/service/messages.h"
-#include "core/store/store.h"
 #include "core/store/user.h"
 
 namespace distdb::service {
 
 // Checks the keys that the request names, in all branches.
-bool Permits(const User* user, const Request& request, const Store& store);
+bool Permits(const User* user, const Request& request,
+             const ReplicaStatus& status);
 
 // Whether the account may make the request now.
 absl::Status Authorize(const etcd::Account& account, const Request& request,
-                       const Store& store);
+                       const ReplicaStatus& status);
 
 // A request with leases, to be checked for a restricted user when it is applied.
 etcd::Restricted Restrict(const etcd::Request& request, const User& user);

@@ -120,89 +120,121 @@ class Attempt {
 
 }  // namespace
 
-void PlainCalls::Execute(const Context& context, Command command,
-                         Steps::OnReply then) {
-  const bool writes = std::holds_alternative<Write>(command) ||
-                      std::holds_alternative<Transaction>(command);
-  steps_.Execute(
-      context, std::move(command),
-      [this, stream = context.stream, writes,
-       then = std::move(then)](Reply& reply) {
-        if (!reply.status.ok()) return host_.Fail(stream, reply.status);
-        if (host_.store().history() == nullptr) return then(reply);
-        // The call would report log indexes as revisions.
-        host_.Fail(
-            stream,
-            writes ? absl::DeadlineExceededError(
-                         "the MVCC history began during this "
-                         "request, which may have taken effect")
-                   : absl::UnavailableError(
-                         "the MVCC history began during this request; retry"));
-      });
+void PlainCalls::Execute(const Context& context, Command write,
+                         OnWritten then) {
+  const StreamId stream = context.stream;
+  auto follow = [this, stream, then = std::move(then)](Reply& reply) mutable {
+    if (!reply.status.ok()) return host_.Fail(stream, reply.status);
+    reads_.FollowWrite(
+        stream, [this, stream, then = std::move(then),
+                 reply = std::move(reply)](const StoreView& view) {
+          if (view->history() == nullptr) return then(view, reply);
+          host_.Fail(stream, absl::DeadlineExceededError(
+                                 "the MVCC history began during this request, "
+                                 "which may have taken effect"));
+        });
+  };
+  steps_.Execute(context, std::move(write), std::move(follow));
+}
+
+// The call would otherwise report log indexes as revisions.
+ReadGate::Serve PlainCalls::WhilePlain(StreamId stream, auto serve) {
+  return [this, stream, serve = std::move(serve)](const StoreView& view) {
+    if (view->history() == nullptr) return serve(view);
+    host_.Fail(stream,
+               absl::UnavailableError(
+                   "the MVCC history began during this request; retry"));
+  };
 }
 
 void PlainCalls::Handle(const Context& context, Request request) {
+  const StreamId stream = context.stream;
   if (auto* put = std::get_if<etcd::Put>(&request))
     return Put(context, std::move(*put));
   if (const auto* read = std::get_if<Read>(&request)) {
-    return Execute(context, WaitFor(read->range.keys, read->serializable),
-                   [this, stream = context.stream, range = read->range](
-                       Reply&) { ServeRange(stream, range); });
+    auto serve = [this, stream, again = context.LocalNeeds(),
+                  range = read->range](const StoreView& view) {
+      ServeRange(view, stream, again, range);
+    };
+    return reads_.ReadAfter(WaitFor(read->range.keys, read->serializable),
+                            context, WhilePlain(stream, std::move(serve)));
   }
   if (const auto* range = std::get_if<etcd::DeleteRange>(&request)) {
-    if (range->keys.IsOne()) return Delete(context, *range, /*passes=*/1, {});
-    return Execute(context, WaitFor(range->keys, /*stale=*/false),
-                   [this, context, range = *range](Reply&) {
-                     Delete(context, range, /*passes=*/2, {});
-                   });
+    ReadGate::Serve serve = WhilePlain(stream, [this, context, range = *range](
+                                                   const StoreView& view) {
+      Delete(view, context, range, /*passes=*/range.keys.IsOne() ? 1 : 2, {});
+    });
+    if (range->keys.IsOne())
+      return reads_.Read(stream, context.LocalNeeds(), std::move(serve));
+    return reads_.ReadAfter(WaitFor(range->keys, /*stale=*/false), context,
+                            std::move(serve));
   }
   auto& call = std::get<Transact>(request);
-  Execute(context, Get{.stale = call.serializable},
-          [this, context, txn = std::move(call.txn)](Reply&) {
-            Commit(context, txn, 1,
-                   [this, context](absl::StatusOr<Response> response) {
-                     if (!response.ok())
-                       return host_.Fail(context.stream, response.status());
-                     host_.Respond(context.stream, *std::move(response));
-                   });
-          });
+  const auto respond = [this, stream](const StoreView&,
+                                      absl::StatusOr<Response> response) {
+    if (!response.ok()) return host_.Fail(stream, response.status());
+    host_.Respond(stream, *std::move(response));
+  };
+  auto serve = [=, this, txn = std::move(call.txn)](const StoreView& view) {
+    Commit(view, context, txn, 1, respond);
+  };
+  reads_.ReadAfter(Get{.stale = call.serializable}, context,
+                   WhilePlain(stream, std::move(serve)));
 }
 
-void PlainCalls::ServeRange(StreamId stream, const etcd::Range& range) {
-  if (range.count_only) return Count(stream, range.keys, 0);
-  absl::StatusOr<etcd::RangeAnswer> answer = Reader().Range(range);
+void PlainCalls::ServeRange(const StoreView& view, StreamId stream,
+                            const ReadNeeds& again, const etcd::Range& range) {
+  if (range.count_only) return Count(view, stream, again, range.keys, 0);
+  absl::StatusOr<etcd::RangeAnswer> answer = Reader(view).Range(range);
   if (!answer.ok()) return host_.Fail(stream, answer.status());
   host_.Respond(stream, {index_, *std::move(answer)});
 }
 
-void PlainCalls::Count(StreamId stream, etcd::KeyRange rest, int64_t count) {
-  if (Reader().Count(rest, count))
+void PlainCalls::Count(const StoreView& view, StreamId stream,
+                       const ReadNeeds& again, etcd::KeyRange rest,
+                       int64_t count) {
+  if (Reader(view).Count(rest, count))
     return host_.Respond(stream, {index_, etcd::RangeAnswer{.count = count}});
-  steps_.Yield(stream, [=, this] { Count(stream, rest, count); });
+  steps_.Yield(stream, [=, this] {
+    reads_.Read(stream, again, [=, this](const StoreView& later) {
+      Count(later, stream, again, rest, count);
+    });
+  });
 }
 
 void PlainCalls::Put(const Context& context, etcd::Put put) {
   const StreamId stream = context.stream;
   if (put.prev_kv) {
-    return Commit(
-        context, {.success = {{std::move(put)}}}, 1,
-        [this, stream](absl::StatusOr<Response> response) {
-          if (!response.ok()) return host_.Fail(stream, response.status());
-          auto& only = std::get<etcd::TxnAnswer>(response->is).responses[0];
-          host_.Respond(stream,
-                        {0, std::get<etcd::PutAnswer>(std::move(only.is))});
-        });
+    auto serve = [this, context, put = std::move(put)](const StoreView& view) {
+      Swap(view, context, put);
+    };
+    return reads_.Read(stream, context.LocalNeeds(),
+                       WhilePlain(stream, std::move(serve)));
   }
   Write write;
   write.mutations.push_back(
       {MutationKind::kPut, std::move(put.key), std::move(put.value)});
-  Execute(context, std::move(write), [this, stream](Reply&) {
-    host_.Respond(stream, {0, etcd::PutAnswer()});
-  });
+  Execute(context, std::move(write),
+          [this, stream](const StoreView&, const Reply&) {
+            host_.Respond(stream, {0, etcd::PutAnswer()});
+          });
 }
 
-void PlainCalls::Delete(const Context& context, const etcd::DeleteRange& range,
-                        int passes, etcd::DeleteAnswer done) {
+void PlainCalls::Swap(const StoreView& view, const Context& context,
+                      etcd::Put put) {
+  const auto respond = [this, stream = context.stream](
+                           const StoreView&,
+                           absl::StatusOr<Response> response) {
+    if (!response.ok()) return host_.Fail(stream, response.status());
+    auto& only = std::get<etcd::TxnAnswer>(response->is).responses[0];
+    host_.Respond(stream, {0, std::get<etcd::PutAnswer>(std::move(only.is))});
+  };
+  Commit(view, context, {.success = {{std::move(put)}}}, 1, respond);
+}
+
+void PlainCalls::Delete(const StoreView& view, const Context& context,
+                        const etcd::DeleteRange& range, int passes,
+                        etcd::DeleteAnswer done) {
   const auto finish = [this, stream = context.stream](
                           const absl::Status& status,
                           etcd::DeleteAnswer& answer) {
@@ -212,47 +244,55 @@ void PlainCalls::Delete(const Context& context, const etcd::DeleteRange& range,
   };
   if (passes == 0) return finish(absl::OkStatus(), done);
   absl::StatusOr<std::vector<std::string>> keys = std::vector{range.keys.key};
-  if (!range.keys.IsOne()) keys = Reader().Keys(range.keys);
+  if (!range.keys.IsOne()) keys = Reader(view).Keys(range.keys);
   if (!keys.ok() || keys->empty()) return finish(keys.status(), done);
   if (!range.prev_kv) {
     Write write;
     for (std::string& key : *keys)
       write.mutations.push_back({MutationKind::kDelete, std::move(key)});
-    return Execute(context, std::move(write), [=, this](Reply& reply) {
-      Delete(context, range, passes - 1,
-             {.deleted = done.deleted + reply.existed});
-    });
+    return Execute(context, std::move(write),
+                   [=, this](const StoreView& later, const Reply& reply) {
+                     Delete(later, context, range, passes - 1,
+                            {.deleted = done.deleted + reply.existed});
+                   });
   }
   etcd::Txn txn;
   for (std::string& key : *keys)
     txn.success.push_back({etcd::DeleteRange{{std::move(key), ""}, true}});
-  Commit(context, txn, 1, [=, this](absl::StatusOr<Response> response) mutable {
-    if (!response.ok()) return finish(response.status(), done);
-    for (auto& each : std::get<etcd::TxnAnswer>(response->is).responses) {
-      auto& one = std::get<etcd::DeleteAnswer>(each.is);
-      done.deleted += one.deleted;
-      for (etcd::KeyValue& kv : one.previous)
-        done.previous.push_back(std::move(kv));
-    }
-    Delete(context, range, passes - 1, std::move(done));
-  });
+  Commit(
+      view, context, txn, 1,
+      [=, this](const StoreView& later,
+                absl::StatusOr<Response> response) mutable {
+        if (!response.ok()) return finish(response.status(), done);
+        for (auto& each : std::get<etcd::TxnAnswer>(response->is).responses) {
+          auto& one = std::get<etcd::DeleteAnswer>(each.is);
+          done.deleted += one.deleted;
+          for (etcd::KeyValue& kv : one.previous)
+            done.previous.push_back(std::move(kv));
+        }
+        Delete(later, context, range, passes - 1, std::move(done));
+      });
 }
 
-void PlainCalls::Commit(const Context& context, const etcd::Txn& txn,
-                        int attempt, const OnCommit& then) {
+void PlainCalls::Commit(const StoreView& view, const Context& context,
+                        const etcd::Txn& txn, int attempt,
+                        const OnCommit& then) {
   if (attempt > kAttemptsMax) {
-    return then(absl::AbortedError(absl::StrCat(
-        "concurrent writes changed these keys in each of ", kAttemptsMax,
-        " attempts; the request was not applied, retry")));
+    return then(view, absl::AbortedError(absl::StrCat(
+                          "concurrent writes changed these keys in each of ",
+                          kAttemptsMax,
+                          " attempts; the request was not applied, retry")));
   }
-  Attempt plan(Reader(), index_);
+  Attempt plan(Reader(view), index_);
   absl::StatusOr<etcd::TxnAnswer> planned = plan.Run(txn);
-  if (!planned.ok()) return then(planned.status());
+  if (!planned.ok()) return then(view, planned.status());
   if (plan.command().operations.empty())
-    return then(Response{index_, *std::move(planned)});
+    return then(view, Response{index_, *std::move(planned)});
   Execute(context, std::move(plan.command()),
-          [=, this, answer = *std::move(planned)](Reply& reply) mutable {
-            if (!reply.executed) return Commit(context, txn, attempt + 1, then);
+          [=, this, answer = *std::move(planned)](const StoreView& later,
+                                                  const Reply& reply) mutable {
+            if (!reply.executed)
+              return Commit(later, context, txn, attempt + 1, then);
             size_t write = 0;
             for (etcd::OperationAnswer& each : answer.responses) {
               if (auto* deleted = std::get_if<etcd::DeleteAnswer>(&each.is))
@@ -260,7 +300,7 @@ void PlainCalls::Commit(const Context& context, const etcd::Txn& txn,
               if (!std::holds_alternative<etcd::RangeAnswer>(each.is)) ++write;
             }
             // Writes may share a log index, so none reports it as its revision.
-            then(Response{0, std::move(answer)});
+            then(later, Response{0, std::move(answer)});
           });
 }
 

@@ -17,6 +17,7 @@
 #include "core/service/host.h"
 #include "core/service/messages.h"
 #include "core/service/plain_reader.h"
+#include "core/service/reads.h"
 #include "core/service/steps.h"
 
 namespace distdb::service {
@@ -25,8 +26,9 @@ class PlainCalls {
  public:
   static constexpr int kAttemptsMax = 100;
 
-  // `host` and `steps` outlive it.
-  PlainCalls(Host* host, Steps* steps) : host_(*host), steps_(*steps) {}
+  // The pointers outlive it.
+  PlainCalls(Host* host, Steps* steps, Reads* reads)
+      : host_(*host), steps_(*steps), reads_(*reads) {}
 
   // A read, put, delete or transaction that has passed CheckPlainSupport.
   void Handle(const Context& context, Request request);
@@ -37,24 +39,36 @@ class PlainCalls {
   uint64_t index() const { return index_; }
 
  private:
-  using OnCommit = std::function<void(absl::StatusOr<Response> response)>;
+  using OnCommit = std::function<void(const StoreView& view,
+                                      absl::StatusOr<Response> response)>;
 
   // On an error the stream fails, and `then` is not called.
-  void Execute(const Context& context, Command command, Steps::OnReply then);
-  PlainReader Reader() const { return {&host_.store(), host_.HasLog()}; }
+  using OnWritten =
+      std::function<void(const StoreView& view, const Reply& reply)>;
+  void Execute(const Context& context, Command write, OnWritten then);
+  // Returns `serve`, but the stream fails instead if the MVCC history has begun by then.
+  ReadGate::Serve WhilePlain(StreamId stream, auto serve);
+  PlainReader Reader(const StoreView& view) const {
+    return {&*view, host_.status().HasLog()};
+  }
 
-  void ServeRange(StreamId stream, const etcd::Range& range);
-  void Count(StreamId stream, etcd::KeyRange rest, int64_t count);
+  void ServeRange(const StoreView& view, StreamId stream,
+                  const ReadNeeds& again, const etcd::Range& range);
+  void Count(const StoreView& view, StreamId stream, const ReadNeeds& again,
+             etcd::KeyRange rest, int64_t count);
   void Put(const Context& context, etcd::Put put);
+  void Swap(const StoreView& view, const Context& context, etcd::Put put);
   // Deletes the keys that the range has now. Others may add some before that
   // commits, so a range takes two passes.
-  void Delete(const Context& context, const etcd::DeleteRange& range,
-              int passes, etcd::DeleteAnswer done);
-  void Commit(const Context& context, const etcd::Txn& txn, int attempt,
-              const OnCommit& then);
+  void Delete(const StoreView& view, const Context& context,
+              const etcd::DeleteRange& range, int passes,
+              etcd::DeleteAnswer done);
+  void Commit(const StoreView& view, const Context& context,
+              const etcd::Txn& txn, int attempt, const OnCommit& then);
 
   Host& host_;
   Steps& steps_;
+  Reads& reads_;
   uint64_t index_ = 0;
 };
 

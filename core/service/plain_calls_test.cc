@@ -97,5 +97,15 @@ TEST_F(PlainCallsTest, AHugeRangeIsCountedInSlicesAndNotDeleted) {
   EXPECT_TRUE(absl::IsInvalidArgument(ErrorOf(etcd::DeleteRange{all_})));
 }
 
+TEST_F(PlainCallsTest, AWriteThatReadsFirstWaitsForAHalfAppliedWrite) {
+  store_.set_mid_write(true);
+  service_.Handle(1, {}, etcd::Put{.key = "a", .prev_kv = true});
+  service_.Handle(2, {}, etcd::DeleteRange{.keys = {"a"}, .prev_kv = true});
+  EXPECT_TRUE(service_.TakeCommands().empty());
+  store_.set_mid_write(false);
+  service_.gate().Poll();
+  EXPECT_EQ(service_.TakeCommands().size(), 2u);
+}
+
 }  // namespace
 }  // namespace distdb::service

@@ -12,17 +12,17 @@
 
 #include "absl/functional/function_ref.h"
 #include "core/knob.h"
+#include "core/read/read_gate.h"
 #include "core/service/host.h"
 
 namespace distdb::service {
 
 class RoundRobin {
  public:
-  // `host` outlives it. A client with more than `unread_max` unread bytes is passed over, and
-  // so is one that waits for the disk, or for which `waits` holds.
-  RoundRobin(const Host* host, size_t unread_max,
-             std::function<bool(StreamId)> waits = nullptr)
-      : host_(*host), unread_max_(unread_max), waits_(std::move(waits)) {}
+  // The pointers outlive it. A stream is passed over while it waits for the disk, or `waits` holds.
+  RoundRobin(const Host* host, const ReadGate* gate,
+             std::function<bool(StreamId)> waits)
+      : host_(*host), gate_(*gate), waits_(std::move(waits)) {}
 
   void Add(StreamId stream) {
     streams_.insert(stream);
@@ -30,8 +30,7 @@ class RoundRobin {
   }
   void Remove(StreamId stream) { streams_.erase(stream); }
   bool IsSlow(StreamId stream) const {
-    return host_.Unread(stream) > unread_max_ || host_.IsPrefetching(stream) ||
-           (waits_ != nullptr && waits_(stream));
+    return gate_.IsFetching(stream) || waits_(stream);
   }
 
   // `serve` must lower the budget, and may remove its stream.
@@ -67,7 +66,7 @@ class RoundRobin {
   }
 
   const Host& host_;
-  const size_t unread_max_;
+  const ReadGate& gate_;
   const std::function<bool(StreamId)> waits_;
   std::set<StreamId> streams_;
   StreamId last_ = 0;

@@ -62,50 +62,54 @@ absl::StatusOr<std::vector<etcd::Range>> RangesOfBranch(const etcd::Txn& txn,
   return ranges;
 }
 
-void Scans::StartRange(StreamId stream, const etcd::Range& range) {
-  AddRange(Start(stream, Phase::kMeasuring, host_.store().history()->now()),
+void Scans::StartRange(const StoreView& view, StreamId stream,
+                       const etcd::Range& range) {
+  AddRange(view, Start(view, stream, Phase::kMeasuring, view->history()->now()),
            {range});
 }
 
-void Scans::StartTxn(StreamId stream, const etcd::Txn& txn, size_t bytes_max) {
-  Scan& scan = Start(stream, Phase::kComparing, host_.store().history()->now());
+void Scans::StartTxn(const StoreView& view, StreamId stream,
+                     const etcd::Txn& txn, size_t bytes_max) {
+  Scan& scan = Start(view, stream, Phase::kComparing, view->history()->now());
   scan.txn = std::make_unique<etcd::Txn>(txn);
-  scan.comparison.emplace(scan.txn->compares, host_.store());
+  scan.comparison.emplace(scan.txn->compares, *view);
   scan.bytes_max = bytes_max;
   // Either branch may be taken.
   Revision oldest = scan.revision;
   for (const auto* const branch : {&txn.success, &txn.failure}) {
     for (const etcd::Operation& each : *branch) {
       const int64_t revision = std::get<etcd::Range>(each.is).revision;
-      if (revision > 0 && !etcd::CheckRevision(revision, host_.store()))
+      if (revision > 0 && !etcd::CheckRevision(revision, *view))
         oldest = std::min(oldest, static_cast<Revision>(revision));
     }
   }
   scan.pinned_bytes_max = KeyHistory::kBytesWanted;
-  Pin(scan, oldest);
+  Pin(view, scan, oldest);
 }
 
-void Scans::StartAnswer(StreamId stream, etcd::Answer answer) {
+void Scans::StartAnswer(const StoreView& view, StreamId stream,
+                        etcd::Answer answer) {
   // A node that has found its state corrupted has no history.
-  if (host_.store().history() == nullptr)
+  if (view->history() == nullptr)
     return host_.Fail(stream, ToStatus(etcd::LacksResponse(WasCompacted())));
-  Scan& scan = Start(stream, Phase::kMeasuring, answer.revision);
+  Scan& scan = Start(view, stream, Phase::kMeasuring, answer.revision);
   scan.next.outline = std::make_shared<Outline>(
       Outline{.is = std::move(answer.is), .has_written = true});
-  scan.pinned_bytes_max =
-      PinnedBytesMax(*host_.store().history(), scan.revision);
+  scan.pinned_bytes_max = PinnedBytesMax(*view->history(), scan.revision);
   for (etcd::DeferredRange& range : answer.deferred)
-    AddRange(scan, std::move(range));
+    AddRange(view, scan, std::move(range));
 }
 
-void Scans::StartHash(StreamId stream, int64_t revision) {
+void Scans::StartHash(const StoreView& view, StreamId stream,
+                      int64_t revision) {
   const std::string all(1, '\0');
-  AddRange(Start(stream, Phase::kHashing, host_.store().history()->now()),
+  AddRange(view, Start(view, stream, Phase::kHashing, view->history()->now()),
            {{.keys = {all, all}, .revision = revision}});
 }
 
-Scans::Scan& Scans::Start(StreamId stream, Phase phase, Revision revision) {
-  const KeyHistory& history = *host_.store().history();
+Scans::Scan& Scans::Start(const StoreView& view, StreamId stream, Phase phase,
+                          Revision revision) {
+  const KeyHistory& history = *view->history();
   Scan scan{.stream = stream,
             .phase = phase,
             .pace = {&host_, stream},
@@ -117,22 +121,23 @@ Scans::Scan& Scans::Start(StreamId stream, Phase phase, Revision revision) {
   return scans_.emplace(stream, std::move(scan)).first->second;
 }
 
-void Scans::AddRange(Scan& scan, etcd::DeferredRange range) {
+void Scans::AddRange(const StoreView& view, Scan& scan,
+                     etcd::DeferredRange range) {
   if (range.revision <= 0) range.revision = static_cast<int64_t>(scan.revision);
   std::optional<SortedKeys> sorted;
   if (!etcd::IsInKeyOrder(range)) sorted.emplace(range, SortedBytesMax());
   const etcd::RangeCursor cursor(
       scan.phase == Phase::kMeasuring ? FirstPassOf(range) : etcd::Range(range),
-      scan.pace.store());
+      scan.pace.SourceIn(view));
   scan.oldest = std::min(scan.oldest, cursor.revision());
   scan.ranges.push_back({.range = std::move(range),
                          .cursor = cursor,
                          .sorted = std::move(sorted)});
-  Pin(scan, scan.oldest);
+  Pin(view, scan, scan.oldest);
 }
 
-void Scans::Pin(Scan& scan, Revision oldest) {
-  const KeyHistory& history = *scan.pace.store().history();
+void Scans::Pin(const StoreView& view, Scan& scan, Revision oldest) {
+  const KeyHistory& history = *scan.pace.SourceIn(view).history();
   scan.pin =
       scan.pinned_bytes_max == SIZE_MAX
           ? history.Pin(oldest)
@@ -145,10 +150,12 @@ void Scans::Rescue(StreamId stream, const KeyHistory::Remnant& remnant) {
   Scan& scan = scans_.at(stream);
   if (scan.pace.Keep(remnant)) return;
   queued_.erase(stream);
-  while (!IsLarge(scan) || scan.pace.Hurries(scan.next.bytes_after)) {
-    size_t budget = slice_bytes_;
-    if (Serve(stream, scan, budget)) return End(stream);
-  }
+  gate_.TryRead(kOnceLoaded, [&](const StoreView& view) {
+    while (!IsLarge(scan) || scan.pace.Hurries(scan.next.bytes_after)) {
+      size_t budget = slice_bytes_;
+      if (Serve(view, stream, scan, budget)) return End(stream);
+    }
+  });
 }
 
 bool Scans::Waits(StreamId stream) const {
@@ -184,42 +191,44 @@ bool Scans::AwaitsRoom() const {
          !host_.HasRoom();
 }
 
-void Scans::Tick() {
+void Scans::Tick(const StoreView& view) {
   if (empty() || host_.Now() < NextDeadline()) return;
   if (host_.Now() >= check_at_) {
-    FailOvertaken();
+    FailOvertaken(view);
     FailStalledSorts();
   }
   has_room_ = host_.HasRoom();
-  turns_.Serve(slice_bytes_, [this](StreamId stream, size_t& budget) {
-    if (Serve(stream, scans_.at(stream), budget)) End(stream);
+  turns_.Serve(slice_bytes_, [&](StreamId stream, size_t& budget) {
+    if (Serve(view, stream, scans_.at(stream), budget)) End(stream);
   });
   AdmitQueued();
 }
 
-bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
-  const KeyHistory* const history = scan.pace.store().history();
+bool Scans::Serve(const StoreView& view, StreamId stream, Scan& scan,
+                  size_t& budget) {
+  const KeyHistory* const history = scan.pace.SourceIn(view).history();
   scan.pace.NoteServed();
   absl::Status status;
   if (history == nullptr || scan.oldest < history->intact() ||
       scan.revision > history->now()) {
     status = WasCompacted();
   } else if (scan.phase == Phase::kHashing) {
-    return Hash(stream, scan, budget);
+    return Hash(view, stream, scan, budget);
   } else if (scan.phase == Phase::kSending) {
     if (admitted_ == stream) admitted_ = 0;
-    return Send(stream, scan, budget);
+    return Send(view, stream, scan, budget);
   } else if (scan.phase == Phase::kComparing) {
-    status = Compare(stream, scan, budget);
+    status = Compare(view, stream, scan, budget);
   } else if (!MayGoOnSorting(stream, scan)) {
     // Scans that waited with half of their keys could block each other for ever.
-    RestartSort(scan);
+    RestartSort(view, scan);
     scan.held.clear();
-    scan.is_holding = false;
+    gate_.TakeAwaited(stream);
     queued_.insert(stream);
   } else {
-    status = scan.phase == Phase::kMeasuring ? Measure(stream, scan, budget)
-                                             : Sort(stream, scan, budget);
+    status = scan.phase == Phase::kMeasuring
+                 ? Measure(view, stream, scan, budget)
+                 : Sort(view, stream, scan, budget);
   }
   if (!status.ok()) {
     Fail(stream, status);
@@ -232,15 +241,16 @@ bool Scans::Serve(StreamId stream, Scan& scan, size_t& budget) {
   return true;
 }
 
-absl::Status Scans::Compare(StreamId stream, Scan& scan, size_t& budget) {
-  // Each slice is prefetched once, and then read in any case.
-  scan.is_holding = !scan.is_holding && !scan.pace.is_last_chance() &&
-                    host_.Prefetch(stream, scan.comparison->NextValues(
-                                               scan.pace.store(), budget));
-  if (scan.is_holding) return absl::OkStatus();
+absl::Status Scans::Compare(const StoreView& view, StreamId stream, Scan& scan,
+                            size_t& budget) {
+  const auto values = [&] {
+    return scan.comparison->NextValues(scan.pace.SourceIn(view), budget);
+  };
+  if (!scan.pace.is_last_chance() && gate_.AwaitsValues(stream, values))
+    return absl::OkStatus();
   ValueReader reader;
   const std::optional<bool> succeeds =
-      scan.comparison->Next(scan.pace.store(), budget, reader);
+      scan.comparison->Next(scan.pace.SourceIn(view), budget, reader);
   if (!succeeds.has_value()) return reader.status();
   auto ranges =
       RangesOfBranch(*scan.txn, *succeeds, scan.compacted, scan.revision);
@@ -252,7 +262,7 @@ absl::Status Scans::Compare(StreamId stream, Scan& scan, size_t& budget) {
   scan.txn = nullptr;
   scan.phase = Phase::kMeasuring;
   scan.next.outline = std::make_shared<Outline>(Outline{std::move(answer)});
-  for (etcd::Range& range : *ranges) AddRange(scan, {std::move(range)});
+  for (etcd::Range& range : *ranges) AddRange(view, scan, {std::move(range)});
   return absl::OkStatus();
 }
 
@@ -288,11 +298,11 @@ bool Scans::MayGoOnSorting(StreamId stream, const Scan& scan) const {
   return !overtakes && AllSortedBytes() - own <= SortedBytesMax();
 }
 
-void Scans::RestartSort(Scan& scan) const {
+void Scans::RestartSort(const StoreView& view, Scan& scan) const {
   RangeScan& current = scan.current();
   current.sorted.emplace(current.range, SortedBytesMax());
   current.cursor =
-      etcd::RangeCursor(FirstPassOf(current.range), scan.pace.store());
+      etcd::RangeCursor(FirstPassOf(current.range), scan.pace.SourceIn(view));
 }
 
 void Scans::AdmitQueued() {
@@ -316,11 +326,11 @@ void Scans::FailStalledSorts() {
   }
 }
 
-void Scans::FailOvertaken() {
+void Scans::FailOvertaken(const StoreView& view) {
   check_at_ = host_.Now() + kSecond;
   for (auto at = scans_.begin(); at != scans_.end();) {
     auto& [stream, scan] = *at++;
-    if (scan.pace.Check(scan.oldest, scan.pinned_bytes_max,
+    if (scan.pace.Check(view, scan.oldest, scan.pinned_bytes_max,
                         scan.next.bytes_after))
       continue;
     Fail(stream, WasCompacted());
@@ -334,9 +344,9 @@ size_t Scans::WireBytes(const RangeScan& scan, etcd::KeyValueView kv) const {
 }
 
 std::optional<std::vector<etcd::KeyValueView>> Scans::NextSlice(
-    StreamId stream, Scan& scan, size_t& budget) {
+    const StoreView& view, StreamId stream, Scan& scan, size_t& budget) {
   std::vector<etcd::KeyValueView> kvs;
-  if (std::exchange(scan.is_holding, false)) {
+  if (gate_.TakeAwaited(stream)) {
     for (const auto& [key, value, lineage] : scan.held) {
       kvs.push_back({key, value, lineage});
       budget -= std::min(budget, key.size() + value.size());
@@ -346,35 +356,38 @@ std::optional<std::vector<etcd::KeyValueView>> Scans::NextSlice(
   scan.held.clear();
   RangeScan& current = scan.current();
   if (scan.phase == Phase::kSending && current.sorted.has_value()) {
-    kvs = NextSorted(current, scan.pace.store(), budget);
+    kvs = NextSorted(current, scan.pace.SourceIn(view), budget);
   } else if (current.range.target == etcd::SortTarget::kValue &&
              current.sorted->is_full()) {
     // Each of these values may be compared with about so many others on the disk.
     constexpr size_t kComparisons = 16;
     size_t share = 1 + std::exchange(budget, 0) / kComparisons;
-    kvs = current.cursor.Next(scan.pace.store(), share, current.range.overlay);
+    kvs = current.cursor.Next(scan.pace.SourceIn(view), share,
+                              current.range.overlay);
   } else {
-    kvs = current.cursor.Next(scan.pace.store(), budget, current.range.overlay);
+    kvs = current.cursor.Next(scan.pace.SourceIn(view), budget,
+                              current.range.overlay);
   }
   const bool is_first_pass =
       scan.phase == Phase::kMeasuring || scan.phase == Phase::kSorting;
-  if (scan.pace.is_last_chance() ||
-      !host_.Prefetch(stream,
-                      StoredValuesOf(is_first_pass ? FirstPassOf(current.range)
-                                                   : etcd::Range(current.range),
-                                     kvs)))
+  const auto values = [&] {
+    return StoredValuesOf(
+        is_first_pass ? FirstPassOf(current.range) : etcd::Range(current.range),
+        kvs);
+  };
+  if (scan.pace.is_last_chance() || !gate_.AwaitsValues(stream, values))
     return kvs;
   for (const etcd::KeyValueView& kv : kvs)
     scan.held.push_back({std::string(kv.key), kv.value, kv.lineage});
-  scan.is_holding = true;
   return std::nullopt;
 }
 
-absl::Status Scans::Measure(StreamId stream, Scan& scan, size_t& budget) {
-  const Store& store = scan.pace.store();
+absl::Status Scans::Measure(const StoreView& view, StreamId stream, Scan& scan,
+                            size_t& budget) {
+  const Store& store = scan.pace.SourceIn(view);
   RangeScan& current = scan.current();
   auto& [range, cursor, sorted, totals] = current;
-  const auto kvs = NextSlice(stream, scan, budget);
+  const auto kvs = NextSlice(view, stream, scan, budget);
   if (!kvs.has_value()) return absl::OkStatus();
   for (const etcd::KeyValueView& kv : *kvs) {
     if (sorted.has_value()) {
@@ -394,7 +407,7 @@ absl::Status Scans::Measure(StreamId stream, Scan& scan, size_t& budget) {
                      : etcd::Count(range.keys, cursor.revision(), store);
   cursor = etcd::RangeCursor(range, store);
   // Only one range at a time holds its keys, so it is sorted again when its turn comes.
-  if (sorted.has_value() && scan.ranges.size() > 1) RestartSort(scan);
+  if (sorted.has_value() && scan.ranges.size() > 1) RestartSort(view, scan);
   if (++scan.next.range < scan.ranges.size()) return absl::OkStatus();
   if (scan.next.outline != nullptr) CompleteOutline(scan);
   if (!scan.ranges.empty()) BeginSending(scan, 0);
@@ -418,9 +431,10 @@ void Scans::CompleteOutline(Scan& scan) {
                 [](const RangeScan& each) { return each.totals.bytes == 0; });
 }
 
-absl::Status Scans::Sort(StreamId stream, Scan& scan, size_t& budget) {
+absl::Status Scans::Sort(const StoreView& view, StreamId stream, Scan& scan,
+                         size_t& budget) {
   RangeScan& current = scan.current();
-  const auto kvs = NextSlice(stream, scan, budget);
+  const auto kvs = NextSlice(view, stream, scan, budget);
   if (!kvs.has_value()) return absl::OkStatus();
   for (const etcd::KeyValueView& kv : *kvs) {
     if (absl::Status status = AddSorted(current, kv); !status.ok())
@@ -464,10 +478,11 @@ std::vector<etcd::KeyValueView> Scans::NextSorted(RangeScan& scan,
   return kvs;
 }
 
-bool Scans::Send(StreamId stream, Scan& scan, size_t& budget) {
+bool Scans::Send(const StoreView& view, StreamId stream, Scan& scan,
+                 size_t& budget) {
   RangeScan& current = scan.current();
   const bool is_sorted = current.sorted.has_value();
-  auto kvs = NextSlice(stream, scan, budget);
+  auto kvs = NextSlice(view, stream, scan, budget);
   if (!kvs.has_value()) return false;
   const etcd::Found found{.kvs = *std::move(kvs)};
   const bool is_done =
@@ -497,10 +512,11 @@ bool Scans::Send(StreamId stream, Scan& scan, size_t& budget) {
   return false;
 }
 
-bool Scans::Hash(StreamId stream, Scan& scan, size_t& budget) {
+bool Scans::Hash(const StoreView& view, StreamId stream, Scan& scan,
+                 size_t& budget) {
   etcd::RangeCursor& cursor = scan.current().cursor;
   ValueReader reader;
-  const auto kvs = NextSlice(stream, scan, budget);
+  const auto kvs = NextSlice(view, stream, scan, budget);
   if (!kvs.has_value()) return false;
   for (const etcd::KeyValueView& kv : *kvs)
     AddToHash(kv, reader.Read(kv.value), scan.hash);

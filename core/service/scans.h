@@ -48,27 +48,29 @@ class Scans {
   // drops its keys, and queues to begin again. Meanwhile stalled clients lose their sorted keys.
   static constexpr size_t kSortedSlicesMax = 256;
 
-  // `host` outlives it.
-  Scans(Host* host, size_t slice_bytes)
+  // The pointers outlive it.
+  Scans(Host* host, ReadGate* gate, size_t slice_bytes)
       : host_(*host),
+        gate_(*gate),
         slice_bytes_(slice_bytes),
-        turns_(host, /*unread_max=*/SIZE_MAX,
-               [this](StreamId stream) { return Waits(stream); }) {}
+        turns_(host, gate, [this](StreamId stream) { return Waits(stream); }) {}
   Scans(const Scans&) = delete;
   Scans& operator=(const Scans&) = delete;
 
   size_t slice_bytes() const { return slice_bytes_; }
 
   // The revisions can be read.
-  void StartRange(StreamId stream, const etcd::Range& range);
+  void StartRange(const StoreView& view, StreamId stream,
+                  const etcd::Range& range);
   // It only reads, and is refused if its keys exceed `bytes_max`.
-  void StartTxn(StreamId stream, const etcd::Txn& txn, size_t bytes_max);
+  void StartTxn(const StoreView& view, StreamId stream, const etcd::Txn& txn,
+                size_t bytes_max);
   // The answer to a write, with deferred ranges.
-  void StartAnswer(StreamId stream, etcd::Answer answer);
-  void StartHash(StreamId stream, int64_t revision);
+  void StartAnswer(const StoreView& view, StreamId stream, etcd::Answer answer);
+  void StartHash(const StoreView& view, StreamId stream, int64_t revision);
   void End(StreamId stream);
 
-  void Tick();
+  void Tick(const StoreView& view);
   Time NextDeadline() const;
   bool empty() const { return scans_.empty(); }
   // Whether a client that has read all it was sent waits for memory.
@@ -117,30 +119,32 @@ class Scans {
     Revision revision = 0;
     Revision compacted = 0;
     RangePart next;  // Without its keys.
-    // The last slice that had to wait for the disk, and whether it still does.
+    // The last slice that had to wait for the disk.
     std::vector<HeldKey> held;
-    bool is_holding = false;
     uint32_t hash = 2166136261U;
   };
 
-  Scan& Start(StreamId stream, Phase phase, Revision revision);
-  void AddRange(Scan& scan, etcd::DeferredRange range);
-  void Pin(Scan& scan, Revision oldest);
+  Scan& Start(const StoreView& view, StreamId stream, Phase phase,
+              Revision revision);
+  void AddRange(const StoreView& view, Scan& scan, etcd::DeferredRange range);
+  void Pin(const StoreView& view, Scan& scan, Revision oldest);
   // Its revision is about to be discarded. Unless it can keep the remnant, it completes at once.
   void Rescue(StreamId stream, const KeyHistory::Remnant& remnant);
   bool Waits(StreamId stream) const;
   // These take one slice. The last two return whether the scan is complete.
-  absl::Status Compare(StreamId stream, Scan& scan, size_t& budget);
-  absl::Status Measure(StreamId stream, Scan& scan, size_t& budget);
-  absl::Status Sort(StreamId stream, Scan& scan, size_t& budget);
-  bool Send(StreamId stream, Scan& scan, size_t& budget);
-  bool Hash(StreamId stream, Scan& scan, size_t& budget);
+  absl::Status Compare(const StoreView& view, StreamId stream, Scan& scan,
+                       size_t& budget);
+  absl::Status Measure(const StoreView& view, StreamId stream, Scan& scan,
+                       size_t& budget);
+  absl::Status Sort(const StoreView& view, StreamId stream, Scan& scan,
+                    size_t& budget);
+  bool Send(const StoreView& view, StreamId stream, Scan& scan, size_t& budget);
+  bool Hash(const StoreView& view, StreamId stream, Scan& scan, size_t& budget);
   // The keys for the scan's phase. Not set: they wait for the disk.
-  std::optional<std::vector<etcd::KeyValueView>> NextSlice(StreamId stream,
-                                                           Scan& scan,
-                                                           size_t& budget);
+  std::optional<std::vector<etcd::KeyValueView>> NextSlice(
+      const StoreView& view, StreamId stream, Scan& scan, size_t& budget);
   absl::Status AddSorted(RangeScan& scan, const etcd::KeyValueView& kv) const;
-  void RestartSort(Scan& scan) const;
+  void RestartSort(const StoreView& view, Scan& scan) const;
   static void CompleteOutline(Scan& scan);
   static void BeginSending(Scan& scan, size_t range);
   static std::vector<etcd::KeyValueView> NextSorted(RangeScan& scan,
@@ -155,13 +159,15 @@ class Scans {
   bool MayGoOnSorting(StreamId stream, const Scan& scan) const;
   void AdmitQueued();
   void FailStalledSorts();
-  void FailOvertaken();
+  void FailOvertaken(const StoreView& view);
   // This does not end the scan.
   void Fail(StreamId stream, const absl::Status& why);
   // One slice. Returns whether the scan has ended.
-  bool Serve(StreamId stream, Scan& scan, size_t& budget);
+  bool Serve(const StoreView& view, StreamId stream, Scan& scan,
+             size_t& budget);
 
   Host& host_;
+  ReadGate& gate_;
   const size_t slice_bytes_;
   std::map<StreamId, Scan> scans_;
   RoundRobin turns_;

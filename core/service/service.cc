@@ -39,17 +39,20 @@ bool OnlyReads(const Request& request) {
 Service::Service(const Options& options, Host* host)
     : options_(options),
       host_(*host),
+      authorize_anonymous_(std::make_shared<ReadNeeds::Permission>(
+          [host] { return Authorize({}, ListLeases(), host->status()); })),
       steps_(host),
-      scans_(host, options.slice_bytes),
-      mvcc_(host, &steps_, &scans_, options.request_bytes_max),
-      plain_(host, &steps_),
-      watches_(host, options.progress_interval),
-      locks_(host, &steps_, &mvcc_),
+      reads_(host, &steps_),
+      scans_(host, &gate(), options.slice_bytes),
+      mvcc_(host, &steps_, &reads_, &scans_, options.request_bytes_max),
+      plain_(host, &steps_, &reads_),
+      watches_(host, &gate(), options.progress_interval),
+      locks_(host, &steps_, &reads_, &mvcc_),
       health_(host, &steps_) {}
 
 bool Service::ReplicatesUsers() const {
-  return host_.HasLog() && host_.Format() >= kEntryFormat2 &&
-         !host_.HasGrants();
+  return host_.status().HasLog() && host_.status().Format() >= kEntryFormat2 &&
+         !host_.status().HasGrants();
 }
 
 absl::Status Service::Admit(const Request& request) const {
@@ -60,10 +63,10 @@ absl::Status Service::Admit(const Request& request) const {
   const bool checks_health =
       read != nullptr && read->range.keys.key == "health";
   // Other requests meet a restore in the log or at their barrier, so a node that lags refuses none.
-  if (host_.store().is_restoring() &&
+  if (host_.status().IsRestoring() &&
       (checks_health || std::holds_alternative<CreateWatch>(request)))
     return RestoreInProgress();
-  if (host_.ServesData()) return valid;
+  if (host_.status().ServesData()) return valid;
   return checks_health && host_.HasLeader() ? PermissionDenied()
                                             : HoldsNoGrant();
 }
@@ -71,29 +74,29 @@ absl::Status Service::Admit(const Request& request) const {
 absl::Status Service::CheckSupport(const Request& request) const {
   if (IsOfAuth(request) && !ReplicatesUsers()) {
     return absl::UnimplementedError(
-        host_.HasLog() && !host_.HasGrants()
+        host_.status().HasLog() && !host_.status().HasGrants()
             ? "this cluster has no replicated users yet; run `distdb upgrade` "
               "first"
             : "with grants, or in a mode without a replicated log, users are "
               "defined in each node's configuration; create one with `distdb "
               "user NAME`");
   }
-  if (host_.MayKeepHistory()) return absl::OkStatus();
+  if (host_.status().MayKeepHistory()) return absl::OkStatus();
   // An empty store does not show whether the cluster has an MVCC history.
-  if (host_.HasLog() && !host_.HasData()) {
+  if (host_.status().HasLog() && !host_.status().HasData()) {
     return absl::UnavailableError(
         "this node is still catching up; use another node");
   }
-  return CheckPlainSupport(request, host_.HasLog());
+  return CheckPlainSupport(request, host_.status().HasLog());
 }
 
 bool Service::IsPlain(const Request& request) const {
-  if (!host_.MayKeepHistory()) return true;
+  if (!host_.status().MayKeepHistory()) return true;
   // Starting the history takes a quorum, which a serializable read must not need.
   const auto* const read = std::get_if<Read>(&request);
   return read != nullptr && read->serializable &&
-         host_.store().history() == nullptr && LacksLeader() &&
-         host_.HasData() && host_.store().live_keys() > 0 &&
+         !host_.status().HasHistory() && LacksLeader() &&
+         host_.status().HasData() && host_.status().KeyCount() > 0 &&
          CheckPlainSupport(request, /*has_log=*/true).ok();
 }
 
@@ -116,21 +119,21 @@ void Service::Handle(StreamId stream, const Caller& caller, Request request) {
   Context context{.stream = stream, .timeout = TimeoutOf(caller, request)};
   // A node that lags may not know the cluster's format either.
   const bool may_be_replicated =
-      ReplicatesUsers() || (host_.HasLog() && !host_.HasGrants() &&
-                            (!host_.HasData() || !caller.account.name.empty()));
+      ReplicatesUsers() ||
+      (host_.status().HasLog() && !host_.status().HasGrants() &&
+       (!host_.status().HasData() || !caller.account.name.empty()));
   if (caller.user == nullptr && may_be_replicated) {
     context.account = caller.account;
     return HandleAccount(std::move(context), std::move(request),
                          /*has_caught_up=*/false);
   }
   if (!caller.account.name.empty() ||
-      !Permits(caller.user, request, host_.store()))
+      !Permits(caller.user, request, host_.status()))
     return Refuse(stream, request, PermissionDenied());
   // It may have missed both the upgrade and `auth enable`.
-  if (caller.user == nullptr && host_.HasLog() && !host_.HasGrants()) {
-    context.authorize = [this] {
-      return Authorize({}, ListLeases(), host_.store());
-    };
+  if (caller.user == nullptr && host_.status().HasLog() &&
+      !host_.status().HasGrants()) {
+    context.authorize = authorize_anonymous_;
   }
   if (caller.user != nullptr &&
       !HasUnrestricted(caller.user, kRightToRead | kRightToWrite))
@@ -141,25 +144,25 @@ void Service::Handle(StreamId stream, const Caller& caller, Request request) {
 void Service::HandleAccount(Context context, Request request,
                             bool has_caught_up) {
   const absl::Status permitted =
-      Authorize(*context.account, request, host_.store());
+      Authorize(*context.account, request, host_.status());
   if (!permitted.ok() && has_caught_up)
     return Refuse(context.stream, request, permitted);
   if (!permitted.ok()) {
-    return mvcc_.Barrier(context, /*serializable=*/false,
-                         [this, context, request = std::move(request)] {
-                           HandleAccount(context, request,
-                                         /*has_caught_up=*/true);
-                         });
+    return mvcc_.Barrier(
+        context, /*serializable=*/false,
+        [this, context, request = std::move(request)](const StoreView&) {
+          HandleAccount(context, request,
+                        /*has_caught_up=*/true);
+        });
   }
   if (context.account->name.empty() && !IsOfAuth(request)) {
     // The usual case needs no copy of the request.
-    context.authorize = [this] {
-      return Authorize({}, ListLeases(), host_.store());
-    };
+    context.authorize = authorize_anonymous_;
   } else if (OnlyReads(request)) {
-    context.authorize = [this, account = *context.account, request] {
-      return Authorize(account, request, host_.store());
-    };
+    context.authorize = std::make_shared<ReadNeeds::Permission>(
+        [this, account = *context.account, request] {
+          return Authorize(account, request, host_.status());
+        });
   }
   Dispatch(context, std::move(request));
 }
@@ -182,16 +185,7 @@ void Service::Dispatch(const Context& context, Request request) {
         if constexpr (std::is_same_v<Is, CreateWatch> ||
                       std::is_same_v<Is, CancelWatch> ||
                       std::is_same_v<Is, RequestProgress>) {
-          if (!host_.IsApplying() && !deferred_.contains(stream))
-            return HandleWatch(context, std::move(call), is_plain);
-          // These pass no barrier. The later ones of the stream stay behind them.
-          const auto entry = waiting_.emplace(stream, call);
-          deferred_.insert(stream);
-          steps_.Yield(stream, [this, context, entry, is_plain] {
-            deferred_.erase(context.stream);
-            HandleWatch(context, std::move(waiting_.extract(entry).mapped()),
-                        is_plain);
-          });
+          HandleWatch(context, std::move(call), is_plain);
         } else if constexpr (std::is_same_v<Is, Acquire> ||
                              std::is_same_v<Is, Proclaim> ||
                              std::is_same_v<Is, FindOwner>) {
@@ -206,25 +200,43 @@ void Service::Dispatch(const Context& context, Request request) {
       request);
 }
 
+// These pass no barrier, and the gate keeps their order.
 void Service::HandleWatch(const Context& context, Request request,
                           bool is_plain) {
+  ReadNeeds needs{.freshness = ReadNeeds::Freshness::kLocal,
+                  .timeout = ReadNeeds::kNoTimeout};
+  if (!std::holds_alternative<CreateWatch>(request))
+    needs.allowed = kOnceLoaded;
+  const auto entry = waiting_.emplace(context.stream, std::move(request));
+  gate().Read(
+      context.stream, std::move(needs),
+      [=, this](const StoreView& view) {
+        ServeWatch(view, context, std::move(waiting_.extract(entry).mapped()),
+                   is_plain);
+      },
+      [this, entry](const absl::Status& why) {
+        const auto refused = waiting_.extract(entry);
+        Refuse(refused.key(), refused.mapped(), why);
+      });
+}
+
+void Service::ServeWatch(const StoreView& view, const Context& context,
+                         Request request, bool is_plain) {
   const StreamId stream = context.stream;
-  const bool may_watch = is_plain || host_.store().history() != nullptr;
+  const bool may_watch = is_plain || host_.status().HasHistory();
   if (const auto* const cancel = std::get_if<CancelWatch>(&request))
     return watches_.Cancel(stream, cancel->id);
   auto* const create = std::get_if<CreateWatch>(&request);
   if (create == nullptr) {
-    if (may_watch) watches_.ReportProgress(stream);
+    if (may_watch) watches_.ReportProgress(view, stream);
     return;
   }
-  if (host_.store().is_restoring())
-    return Refuse(stream, request, RestoreInProgress());
-  if (may_watch) return watches_.Create(stream, std::move(*create));
+  if (may_watch) return watches_.Create(view, stream, std::move(*create));
   const auto entry = waiting_.emplace(stream, *create);
   mvcc_.Barrier(context, /*serializable=*/false,
-                [this, stream, call = *create, entry] {
+                [this, stream, call = *create, entry](const StoreView& later) {
                   waiting_.erase(entry);
-                  watches_.Create(stream, call);
+                  watches_.Create(later, stream, call);
                 });
 }
 
@@ -235,7 +247,7 @@ void Service::RequireLeader(StreamId stream, bool throughout) {
 
 bool Service::IsStillPermitted(StreamId stream, const User& user) const {
   const auto permits = [&](const Request& request) {
-    return Permits(&user, request, host_.store());
+    return Permits(&user, request, host_.status());
   };
   const auto [first, end] = waiting_.equal_range(stream);
   return watches_.AllOf(stream, permits) &&
@@ -245,10 +257,12 @@ bool Service::IsStillPermitted(StreamId stream, const User& user) const {
 
 Steps::CommandIds Service::End(StreamId stream) {
   waiting_.erase(stream);
-  deferred_.erase(stream);
   requiring_leader_.erase(stream);
   Steps::CommandIds unanswered;
-  if (!locks_.IsEnqueuing(stream)) unanswered = steps_.Cancel(stream);
+  if (!locks_.IsEnqueuing(stream)) {
+    unanswered = steps_.Cancel(stream);
+    gate().Cancel(stream);
+  }
   scans_.End(stream);
   watches_.End(stream);
   locks_.End(stream);
@@ -259,24 +273,32 @@ void Service::OnReply(Reply reply) { steps_.HandleReply(reply); }
 
 void Service::OnDelivered(const Delivery& delivery,
                           const std::vector<std::string>& keys) {
-  if (host_.store().is_restoring()) {
+  if (host_.status().IsRestoring()) {
     for (const StreamId stream : watches_.Streams())
       host_.Fail(stream, RestoreInProgress());
     for (const auto& [stream, request] : waiting_)
       host_.Fail(stream, RestoreInProgress());
   }
-  if (host_.store().history() != nullptr) {
-    watches_.Publish();
-    return locks_.Publish();
+  if (!host_.status().HasLog()) return;
+  if (!host_.status().HasHistory()) plain_.set_index(delivery.position);
+  // A delivery ends its write, so this fails only while the node is loading, and has no clients.
+  gate().TryRead(kOnceLoaded, [&](const StoreView& view) {
+    Publish(view, delivery.position, keys);
+  });
+}
+
+void Service::Publish(const StoreView& view, uint64_t index,
+                      const std::vector<std::string>& keys) {
+  if (view->history() != nullptr) {
+    watches_.Publish(view);
+    return locks_.Publish(view);
   }
-  if (!host_.HasLog()) return;
-  plain_.set_index(delivery.position);
-  if (!watches_.empty() && host_.store().HasClearedSince(delivery.position)) {
+  if (!watches_.empty() && view->HasClearedSince(index)) {
     watches_.CancelAll(
         "all keys were deleted at once: read the current state, and watch "
         "again");
   }
-  watches_.PublishKeys(delivery.position, std::exchange(expired_, {}), keys);
+  watches_.PublishKeys(view, index, std::exchange(expired_, {}), keys);
 }
 
 void Service::OnExpired(const std::vector<std::string>& keys) {
@@ -292,6 +314,7 @@ void Service::OnStateTransfer() {
   // A node that has found its state corrupted has none until a transfer ends.
   if (watches_.NoteLostHistory()) {
     std::set<StreamId> calls = steps_.WaitingSince(kNever);
+    calls.merge(gate().WaitingReaders());
     for (const auto& [stream, request] : waiting_) calls.insert(stream);
     for (const StreamId stream : calls) {
       host_.Fail(stream,
@@ -305,25 +328,28 @@ void Service::OnStateTransfer() {
 }
 
 Time Service::NextDeadline() const {
-  if (host_.IsApplying()) return steps_.HasCommands() ? host_.Now() : check_at_;
-  return std::min({steps_.NextDeadline(), check_at_, scans_.NextDeadline(),
+  if (steps_.HasCommands()) return host_.Now();
+  const Time deadline = std::min(check_at_, gate().NextDeadline());
+  if (!gate().IsOpen(kOnceLoaded)) return deadline;
+  return std::min({deadline, steps_.NextDeadline(), scans_.NextDeadline(),
                    watches_.NextDeadline(), locks_.NextDeadline()});
 }
 
 void Service::Tick() {
-  if (!host_.IsApplying()) {
+  gate().Poll();
+  gate().TryRead(kOnceLoaded, [this](const StoreView& view) {
     steps_.Tick();
-    scans_.Tick();
-    watches_.Tick();
-    locks_.Tick();
-  }
+    scans_.Tick(view);
+    watches_.Tick(view);
+    locks_.Tick(view);
+  });
   if (host_.Now() >= check_at_) CheckHealth();
 }
 
 void Service::CheckHealth() {
   const Time now = host_.Now();
   check_at_ = now + Health::kInterval;
-  if (!host_.ServesData())
+  if (!host_.status().ServesData())
     watches_.CancelAll(std::string(HoldsNoGrant().message()));
   health_.Check(!requiring_leader_.empty() || !steps_.IsIdle() ||
                 now < probes_until_);
@@ -342,8 +368,8 @@ void Service::CheckHealth() {
 }
 
 Revision Service::revision() const {
-  const KeyHistory* const history = host_.store().history();
-  return history != nullptr ? history->now() : plain_.index();
+  return host_.status().HasHistory() ? host_.status().revision()
+                                     : plain_.index();
 }
 
 }  // namespace distdb::service

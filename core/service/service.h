@@ -17,6 +17,7 @@
 
 #include <cstddef>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -32,6 +33,7 @@
 #include "core/service/messages.h"
 #include "core/service/mvcc_calls.h"
 #include "core/service/plain_calls.h"
+#include "core/service/reads.h"
 #include "core/service/steps.h"
 #include "core/service/watches.h"
 #include "core/store/user.h"
@@ -94,7 +96,7 @@ class Service {
   void OnDelivered(const Delivery& delivery,
                    const std::vector<std::string>& keys);
   bool NeedsKeys() const {
-    return !watches_.empty() && host_.store().history() == nullptr;
+    return !watches_.empty() && !host_.status().HasHistory();
   }
   // Comes before the deliveries of the same step.
   void OnExpired(const std::vector<std::string>& keys);
@@ -103,6 +105,9 @@ class Service {
   // When Tick and TakeCommands are next due. Any call may change that.
   Time NextDeadline() const;
   void Tick();
+  // The host polls it after the replica's steps, and tells it of fetched values.
+  ReadGate& gate() { return reads_.gate(); }
+  const ReadGate& gate() const { return reads_.gate(); }
 
   // A health check calls this, so that the next ones see all causes (health.h).
   void KeepProbing() { probes_until_ = host_.Now() + 60 * kSecond; }
@@ -110,11 +115,13 @@ class Service {
   bool ReplicatesUsers() const;
   bool LacksLeader() const { return health_.LacksLeader(); }
   bool IsServing() const {
-    return !LacksLeader() && !host_.store().is_restoring();
+    return !LacksLeader() && !host_.status().IsRestoring();
   }
   Revision revision() const;
   // Whether no client waits for the replica, for memory or for the rest of a read.
-  bool IsIdle() const { return steps_.IsIdle() && scans_.empty(); }
+  bool IsIdle() const {
+    return steps_.IsIdle() && gate().IsIdle() && scans_.empty();
+  }
   bool AwaitsRoom() const {
     return steps_.AwaitsRoom() || scans_.AwaitsRoom() || watches_.AwaitsRoom();
   }
@@ -125,6 +132,10 @@ class Service {
   void HandleAccount(Context context, Request request, bool has_caught_up);
   void Dispatch(const Context& context, Request request);
   void HandleWatch(const Context& context, Request request, bool is_plain);
+  void ServeWatch(const StoreView& view, const Context& context,
+                  Request request, bool is_plain);
+  void Publish(const StoreView& view, uint64_t index,
+               const std::vector<std::string>& keys);
   void Refuse(StreamId stream, const Request& request, const absl::Status& why);
   // Whether PlainCalls serves it, in place of MvccCalls.
   bool IsPlain(const Request& request) const;
@@ -133,7 +144,10 @@ class Service {
 
   const Options options_;
   Host& host_;
+  // Refuses an anonymous client once authentication is on.
+  const std::shared_ptr<const ReadNeeds::Permission> authorize_anonymous_;
   Steps steps_;
+  Reads reads_;
   Scans scans_;
   MvccCalls mvcc_;
   PlainCalls plain_;
@@ -141,10 +155,8 @@ class Service {
   Locks locks_;
   Health health_;
   std::set<StreamId> requiring_leader_;
-  // Lock and election calls, and watch requests that wait for the history to start, or for the end
-  // of a long write. The streams of the last are also in `deferred_`.
+  // Lock and election calls, and watch requests that wait at the gate.
   std::multimap<StreamId, Request> waiting_;
-  std::set<StreamId> deferred_;
   std::vector<std::string> expired_;
   Time check_at_;
   Time probes_until_;

@@ -177,6 +177,29 @@ TEST_F(ServiceTest, AReadIsJudgedByTheUsersAfterItsBarrier) {
   EXPECT_EQ(read_across({"ann", 0, true}, {kEnable}), PermissionDenied());
 }
 
+TEST_F(ServiceTest, AReadThatHasWaitedForMemoryIsCheckedAgain) {
+  using enum AuthChange::Kind;
+  Do(etcd::Put{"a", std::string(2 * kSmallBytes, 'v')});
+  Do(etcd::ChangeAuth{
+      {{kAddUser, "root", "", "old"}, {kGrantRole, "root", "root"}}});
+  const etcd::Range range{{"a"}};
+  for (const bool restores : {true, false}) {
+    has_room_ = false;
+    const StreamId streams[] = {Ask(Read{range}),
+                                Ask(Transact{{.success = {{range}}}})};
+    ASSERT_TRUE(service_.AwaitsRoom());
+    store_.SetRestoreState({.id = 1, .is_running = restores});
+    if (!restores) Do(etcd::ChangeAuth{{{kEnable}}});
+    has_room_ = true;
+    Pass();
+    for (const StreamId stream : streams) {
+      EXPECT_FALSE(errors_[stream].ok());
+      EXPECT_TRUE(responses_[stream].empty());
+    }
+    store_.SetRestoreState({});
+  }
+}
+
 TEST_F(ServiceTest, OnlyANewAndEmptyClusterStartsAtRevisionOne) {
   const auto first_put = [this](uint32_t format, bool is_empty) {
     store_ = Store();
@@ -318,9 +341,9 @@ TEST_F(ServiceTest, AUserMayReadOnlyItsOwnAccountAndRoles) {
   };
   for (const auto& row : table) {
     std::string permitted;
-    if (Authorize({"ann"}, row.first, store_).ok()) permitted += "A";
-    if (Permits(&namesake, row.first, store_)) permitted += "F";
-    if (Authorize({}, row.first, store_).ok()) permitted += "N";
+    if (Authorize({"ann"}, row.first, status()).ok()) permitted += "A";
+    if (Permits(&namesake, row.first, status())) permitted += "F";
+    if (Authorize({}, row.first, status()).ok()) permitted += "N";
     EXPECT_EQ(permitted, row.second) << "row " << &row - table;
   }
 }

@@ -24,12 +24,14 @@ void Steps::Run(uint64_t id, Reply& reply) {
   step.mapped().then(reply);
 }
 
-void Steps::Execute(const Context& context, Command command, OnReply then) {
+RequestId Steps::Execute(const Context& context, Command command,
+                         OnReply then) {
   const uint64_t id = Add({context.stream, host_.Now(), std::move(then)});
   commands_.push_back({.client = ClientId(kFirstClient + id),
                        .request = RequestId(id),
                        .command = std::move(command),
                        .timeout = context.timeout});
+  return RequestId(id);
 }
 
 StreamId Steps::StreamOf(RequestId command) const {

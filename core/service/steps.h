@@ -21,6 +21,7 @@
 #include "core/command.h"
 #include "core/etcd/apply.h"
 #include "core/event.h"
+#include "core/read/read_gate.h"
 #include "core/service/host.h"
 #include "core/store/user.h"
 #include "core/types.h"
@@ -39,7 +40,14 @@ struct Context {
   // Set unless the user is of a configuration file, or the cluster has no replicated users.
   std::optional<etcd::Account> account;
   // If set, says whether a read is still permitted after its barrier.
-  std::function<absl::Status()> authorize;
+  std::shared_ptr<const ReadNeeds::Permission> authorize;
+
+  // For a read that has passed its barrier, or has none.
+  ReadNeeds LocalNeeds() const {
+    return {.freshness = ReadNeeds::Freshness::kLocal,
+            .timeout = timeout,
+            .permission = authorize};
+  }
 };
 
 class Steps {
@@ -52,7 +60,7 @@ class Steps {
   explicit Steps(Host* host) : host_(*host) {}
 
   // Sends a command to the replica. `then` also gets errors.
-  void Execute(const Context& context, Command command, OnReply then);
+  RequestId Execute(const Context& context, Command command, OnReply then);
   // Continues in the next Tick after `pause`, so that other clients are served in between.
   void Yield(StreamId stream, std::function<void()> then, Duration pause = 0);
   // Whether a response of this size may be built now. If not, call AwaitRoom.

@@ -50,13 +50,11 @@ class ColdValuesTest : public ::testing::Test, public TestNode {
     if (is_cold_ && !values.empty()) prefetching_.insert(stream);
     return is_cold_ && !values.empty();
   }
-  bool IsPrefetching(StreamId stream) const override {
-    return prefetching_.contains(stream);
-  }
 
   void FinishPrefetches() {
     for (int i = 0; i < 5; ++i) {
-      prefetching_.clear();
+      for (const StreamId stream : std::exchange(prefetching_, {}))
+        service_.gate().OnFetched(stream);
       Pass(10 * kMillisecond);
     }
   }
@@ -78,7 +76,7 @@ class ColdValuesTest : public ::testing::Test, public TestNode {
   Disk disk_;
   int64_t first_ = 0;
   bool is_cold_ = false;
-  std::set<StreamId> prefetching_;
+  std::multiset<StreamId> prefetching_;
 };
 
 TEST_F(ColdValuesTest, AReadWaitsForTheDiskAndEndsEvenIfNothingStaysCached) {
@@ -120,6 +118,18 @@ TEST_F(ColdValuesTest, AWriteWaitsOnlyForTheValuesThatItReads) {
   const Transact unread{
       {.compares = {is_new}, .success = {get}, .failure = {put}}};
   EXPECT_EQ(responses_[Ask(unread)].size(), 1u);
+}
+
+TEST_F(ColdValuesTest, ACampaignThatEndsWhileItAwaitsTheDiskGivesUpItsKey) {
+  for (const int64_t lease : {1, 2}) Ask(etcd::LeaseGrant{lease, 60});
+  Ask(Acquire{"e", 1});
+  const StreamId second = Ask(Acquire{"e", 2});
+  Put("e/2");
+  is_cold_ = true;
+  Ask(etcd::LeaseRevoke{1});
+  ASSERT_TRUE(prefetching_.contains(second));
+  service_.End(second);
+  EXPECT_EQ(service_.TakeCommands().size(), 1u);
 }
 
 TEST_F(ColdValuesTest, AWriteIsRefusedWhileTheDiskHangs) {

@@ -12,27 +12,19 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/entry_format.h"
 #include "core/etcd/apply.h"
+#include "core/read/test_util.h"
 #include "core/service/host.h"
 #include "core/service/service.h"
 #include "core/store/store.h"
 
 namespace distdb::service {
 
-class TestNode : public Host {
+class TestNode : public Host, protected FakeStatus {
  public:
   Time Now() const override { return now_; }
   uint64_t Random() override { return 2 * ++drawn_; }
-  const Store& store() const override { return store_; }
-  bool IsApplying() const override { return store_.is_mid_write(); }
-  int64_t LogTime() const override { return 0; }
-  bool HasLog() const override { return has_log_; }
-  bool MayKeepHistory() const override { return may_keep_history_; }
-  uint32_t FirstFormat() const override { return format_; }
-  uint32_t Format() const override { return format_; }
-  bool HasData() const override { return has_data_; }
-  bool HasGrants() const override { return has_grants_; }
+  const ReplicaStatus& status() const override { return *this; }
   bool HasLeader() const override { return has_leader_; }
   void Respond(StreamId stream, Response response) override {
     responses_[stream].push_back(std::move(response));
@@ -93,12 +85,6 @@ class TestNode : public Host {
   uint64_t drawn_ = 1000;
   uint64_t position_ = 0;
   StreamId last_stream_ = 0;
-  Store store_;
-  bool may_keep_history_ = true;
-  uint32_t format_ = kLatestEntryFormat;
-  bool has_log_ = true;
-  bool has_data_ = true;
-  bool has_grants_ = false;
   bool has_leader_ = true;
   bool has_room_ = true;
   bool may_buffer_ = true;

@@ -89,6 +89,19 @@ size_t ValueBytes(const CreateWatch& request,
   return bytes;
 }
 
+// What a change has just written is cached, unless `is_old`.
+std::vector<Value> ValuesToFetch(const CreateWatch& request,
+                                 absl::Span<const uint64_t> changes,
+                                 const Store& store, bool is_old) {
+  std::vector<Value> values;
+  if (!is_old && !request.prev_kv) return values;
+  VisitValues(request, changes, store, /*with_new=*/is_old,
+              [&](const ValueView& value) {
+                if (value.is_stored()) values.push_back(value.stored());
+              });
+  return values;
+}
+
 }  // namespace
 
 void Watches::Send(StreamId stream, WatchUpdate update) {
@@ -110,7 +123,7 @@ void Watches::Fail(StreamId stream, absl::Status why) {
 }
 
 void Watches::Refuse(StreamId stream, absl::Status reason) {
-  Publish();
+  gate_.TryRead(kOnceLoaded, [this](const StoreView& view) { Publish(view); });
   const Revision first = absl::IsOutOfRange(reason) ? published_ + 1 : 0;
   Send(stream, {.created = true,
                 .canceled = true,
@@ -118,8 +131,9 @@ void Watches::Refuse(StreamId stream, absl::Status reason) {
                 .reason = std::move(reason)});
 }
 
-void Watches::Create(StreamId stream, CreateWatch request) {
-  Publish();
+void Watches::Create(const StoreView& view, StreamId stream,
+                     CreateWatch request) {
+  Publish(view);
   const int64_t start = request.start_revision;
   const Revision next =
       start == 0 ? published_ + 1
@@ -152,11 +166,11 @@ void Watches::Create(StreamId stream, CreateWatch request) {
   synced_.Add(handle, request.keys);
   watches_[handle] = {stream, std::move(request), next, host_.Now()};
   if (next <= published_) Unsync(handle, next);
-  PinUnpublished();
+  PinUnpublished(view);
 }
 
-void Watches::PinUnpublished() {
-  const KeyHistory* const history = host_.store().history();
+void Watches::PinUnpublished(const StoreView& view) {
+  const KeyHistory* const history = view->history();
   unpublished_pin_ =
       history == nullptr || empty() ? nullptr : history->Pin(published_ + 1);
 }
@@ -167,12 +181,12 @@ void Watches::RenewGrace(Handle handle) {
     grace.until = host_.Now() + kGracePeriod;
 }
 
-void Watches::EndGracePeriods() {
+void Watches::EndGracePeriods(const StoreView& view) {
   const Time now = host_.Now();
   for (auto at = large_.begin(); at != large_.end();) {
     auto& [stream, large] = *at++;
     streams_.at(stream).excused_until = now + kGracePeriod;
-    if (absl::Status status = large.events.CheckPin(); !status.ok())
+    if (absl::Status status = large.events.CheckPin(view); !status.ok())
       Fail(stream, std::move(status));
   }
   for (auto& [handle, grace] : graces_) {
@@ -212,11 +226,12 @@ void Watches::Unsync(Handle handle, Revision next) {
   lagging_.Add(watch.stream);
 }
 
-void Watches::UnsyncWithGrace(Handle handle, Revision next) {
+void Watches::UnsyncWithGrace(const StoreView& view, Handle handle,
+                              Revision next) {
   Unsync(handle, next);
   watches_.at(handle).kept_up = true;
   const Time until = host_.Now() + kGracePeriod;
-  const KeyHistory& history = *host_.store().history();
+  const KeyHistory& history = *view->history();
   const size_t burst_bytes = history.ChangeAt(history.end() - 1).offset -
                              history.ChangeAt(history.FirstOf(next)).offset;
   graces_[handle] = {history.Pin(next, KeyHistory::kBytesWanted + burst_bytes),
@@ -229,6 +244,9 @@ void Watches::Remove(Handle handle) {
   Stream& own = streams_.at(watch.stream);
   if (own.unsynced.erase(handle) == 0)
     synced_.Remove(handle, watch.request.keys);
+  // The next watch needs a prefetch of its own.
+  if (handle == own.last_served || handle == own.last_served + 1)
+    gate_.TakeAwaited(watch.stream);
   own.watches.erase(watch.request.id);
   graces_.erase(handle);
   watches_.erase(handle);
@@ -273,17 +291,16 @@ void Watches::End(StreamId stream) {
 }
 
 bool Watches::NoteLostHistory() {
-  if (!has_history_ || host_.store().history() != nullptr) return false;
+  if (!has_history_ || host_.status().HasHistory()) return false;
   DISTDB_CHECK(empty(), "no watch outlives its history");
   has_history_ = false;
   published_ = 0;
-  PinUnpublished();
+  unpublished_pin_ = nullptr;
   return true;
 }
 
-void Watches::Publish() {
-  if (host_.IsApplying()) return;
-  const KeyHistory* const history = host_.store().history();
+void Watches::Publish(const StoreView& view) {
+  const KeyHistory* const history = view->history();
   if (history == nullptr) return;
   if (!std::exchange(has_history_, true)) {
     CancelAll(
@@ -291,17 +308,17 @@ void Watches::Publish() {
         "state, and watch again");
   }
   const Revision first = std::exchange(published_, history->now()) + 1;
-  PinUnpublished();
+  PinUnpublished(view);
   if (empty() || first == published_ + 1) return;
   // FLUSHALL, a state transfer, or more writes in one step than a pin holds.
   if (first > published_ || history->intact() > first) {
     for (const auto& [handle, watch] : watches_) Unsync(handle, first);
   }
-  const std::optional<News> news = FindNews(first);
+  const std::optional<News> news = FindNews(view, first);
   if (!news.has_value()) {
     for (const auto& [handle, watch] : watches_) {
       if (!streams_.at(watch.stream).unsynced.contains(handle))
-        UnsyncWithGrace(handle, first);
+        UnsyncWithGrace(view, handle, first);
     }
     return;
   }
@@ -313,18 +330,20 @@ void Watches::Publish() {
     Watch& watch = watches_.at(handle);
     const bool waits =
         is_backlog || bytes > kPublishedBytesMax || IsSlow(watch);
-    if (!waits) bytes += ValueBytes(watch.request, changes, host_.store());
+    if (!waits) bytes += ValueBytes(watch.request, changes, *view);
     if (waits || bytes > kPublishedBytesMax ||
-        Prefetch(watch, changes, /*is_old=*/false)) {
-      UnsyncWithGrace(handle, first);
+        gate_.Prefetch(watch.stream, ValuesToFetch(watch.request, changes,
+                                                   *view, /*is_old=*/false))) {
+      UnsyncWithGrace(view, handle, first);
     } else {
-      SendEvents(watch, changes, /*compacted=*/0);
+      SendEvents(view, watch, changes, /*compacted=*/0);
     }
   }
 }
 
-std::optional<Watches::News> Watches::FindNews(Revision first) const {
-  const KeyHistory& history = *host_.store().history();
+std::optional<Watches::News> Watches::FindNews(const StoreView& view,
+                                               Revision first) const {
+  const KeyHistory& history = *view->history();
   const size_t steps_max =
       Lowered(Knob::kWatchLookupSteps, kPublishStepsMax) + 2 * watches_.size();
   News news;
@@ -343,12 +362,12 @@ std::optional<Watches::News> Watches::FindNews(Revision first) const {
   return news;
 }
 
-void Watches::PublishKeys(uint64_t index,
+void Watches::PublishKeys(const StoreView& view, uint64_t index,
                           const std::vector<std::string>& expired,
                           const std::vector<std::string>& keys) {
   DISTDB_CHECK(!has_history_, "a log index is no revision of the history");
   published_ = index;
-  const PlainReader reader(&host_.store(), /*has_log=*/true);
+  const PlainReader reader(&*view, /*has_log=*/true);
   std::map<Handle, std::vector<WatchEvent>> news;
   const auto add = [&](Handle handle, const std::string& key,
                        bool has_expired) {
@@ -391,20 +410,10 @@ void Watches::PublishKeys(uint64_t index,
   }
 }
 
-bool Watches::Prefetch(const Watch& watch, const std::vector<uint64_t>& changes,
-                       bool is_old) {
-  if (!is_old && !watch.request.prev_kv) return false;
-  std::vector<Value> values;
-  VisitValues(watch.request, changes, host_.store(), /*with_new=*/is_old,
-              [&](const ValueView& value) {
-                if (value.is_stored()) values.push_back(value.stored());
-              });
-  return host_.Prefetch(watch.stream, values);
-}
-
-void Watches::SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
+void Watches::SendEvents(const StoreView& view, Watch& watch,
+                         const std::vector<uint64_t>& changes,
                          Revision compacted) {
-  const Store& store = host_.store();
+  const Store& store = *view;
   watch.sent_at = host_.Now();
   std::vector<WatchEvent> events;
   size_t bytes = kFramingBytes;
@@ -442,21 +451,23 @@ bool Watches::AwaitsRoom() const {
          !host_.HasRoom();
 }
 
-void Watches::Tick() {
+void Watches::Tick(const StoreView& view) {
   const Time now = host_.Now();
   if (now < NextDeadline()) return;
-  Publish();
-  if (now >= grace_ends_at_) EndGracePeriods();
+  Publish(view);
+  if (now >= grace_ends_at_) EndGracePeriods(view);
   has_room_ = large_.empty() || host_.HasRoom();
   lagging_.Serve(Lowered(Knob::kWatchSliceBytes, kSliceBytes),
-                 std::bind_front(&Watches::ServeBacklog, this));
+                 [&](StreamId stream, size_t& budget) {
+                   ServeBacklog(view, stream, budget);
+                 });
   if (now >= notify_at_) NotifyIdle();
 }
 
-void Watches::ServeLarge(StreamId stream) {
+void Watches::ServeLarge(const StoreView& view, StreamId stream) {
   LargeRevision& events = large_.at(stream).events;
   if (absl::Status status =
-          events.Advance(Lowered(Knob::kWatchSliceBytes, kSliceBytes));
+          events.Advance(view, Lowered(Knob::kWatchSliceBytes, kSliceBytes));
       !status.ok())
     return Fail(stream, std::move(status));
   if (!events.is_done()) return;
@@ -469,8 +480,10 @@ void Watches::ServeLarge(StreamId stream) {
 void Watches::RescueLarge(StreamId stream, const KeyHistory::Remnant& remnant) {
   if (!large_.contains(stream) || large_.at(stream).events.Keep(remnant))
     return;
-  while (large_.contains(stream) && large_.at(stream).events.Hurries())
-    ServeLarge(stream);
+  gate_.TryRead(kOnceLoaded, [&](const StoreView& view) {
+    while (large_.contains(stream) && large_.at(stream).events.Hurries())
+      ServeLarge(view, stream);
+  });
 }
 
 bool Watches::Waits(StreamId stream) const {
@@ -480,25 +493,28 @@ bool Watches::Waits(StreamId stream) const {
   return host_.Unread(stream) > kBytesMax || (is_large && !has_room_);
 }
 
-void Watches::ServeBacklog(StreamId stream, size_t& budget) {
+void Watches::ServeBacklog(const StoreView& view, StreamId stream,
+                           size_t& budget) {
   if (large_.contains(stream)) {
     budget = 0;
-    return ServeLarge(stream);
+    return ServeLarge(view, stream);
   }
   Stream& own = streams_.at(stream);
   if (!own.unsynced.empty()) {
     const auto next = own.unsynced.upper_bound(own.last_served);
     own.last_served =
         *(next == own.unsynced.end() ? own.unsynced.begin() : next);
-    budget -= std::min(budget, kFramingBytes + CatchUp(own.last_served));
+    budget -= std::min(budget, kFramingBytes + CatchUp(view, own.last_served));
+    // A watch that waits for the disk keeps its turn.
+    if (gate_.IsFetching(stream)) --own.last_served;
   }
   if (!own.unsynced.empty() || large_.contains(stream)) return;
   lagging_.Remove(stream);
   if (std::exchange(own.awaits_progress, false)) TryProgress(stream);
 }
 
-size_t Watches::CatchUp(Handle handle) {
-  const KeyHistory& history = *host_.store().history();
+size_t Watches::CatchUp(const StoreView& view, Handle handle) {
+  const KeyHistory& history = *view->history();
   Watch& watch = watches_.at(handle);
   const bool has_grace = graces_.contains(handle);
   if (watch.next < (has_grace ? history.intact() : history.compacted())) {
@@ -506,10 +522,12 @@ size_t Watches::CatchUp(Handle handle) {
     return 0;
   }
   if (has_grace) RenewGrace(handle);
-  const Slice slice = NextSlice(watch);
-  watch.has_prefetched = !slice.is_large && !watch.has_prefetched &&
-                         Prefetch(watch, slice.changes, /*is_old=*/true);
-  if (watch.has_prefetched) return slice.work;
+  const Slice slice = NextSlice(view, watch);
+  const auto values = [&] {
+    return ValuesToFetch(watch.request, slice.changes, *view, /*is_old=*/true);
+  };
+  if (!slice.is_large && gate_.AwaitsValues(watch.stream, values))
+    return slice.work;
   const Revision compacted = watch.kept_up ? 0 : history.compacted();
   if (slice.is_large) {
     const uint64_t first = slice.changes.front();
@@ -517,13 +535,13 @@ size_t Watches::CatchUp(Handle handle) {
     request.prev_kv &= history.ChangeAt(first).revision > compacted;
     large_.emplace(
         watch.stream,
-        Large{{&host_, watch.stream, std::move(request), first,
+        Large{{view, &host_, &gate_, watch.stream, std::move(request), first,
                slice.changes.back() + 1,
                std::bind_front(&Watches::RescueLarge, this, watch.stream)}});
     watch.sent_at = host_.Now();
     grace_ends_at_ = std::min(grace_ends_at_, host_.Now() + kGracePeriod);
   } else if (!slice.changes.empty()) {
-    SendEvents(watch, slice.changes, compacted);
+    SendEvents(view, watch, slice.changes, compacted);
   }
   if (slice.end != history.end()) {
     watch.next = history.ChangeAt(slice.end).revision;
@@ -539,8 +557,8 @@ size_t Watches::CatchUp(Handle handle) {
 }
 
 // A slice never ends between two events of one revision.
-Watches::Slice Watches::NextSlice(Watch& watch) const {
-  const KeyHistory& history = *host_.store().history();
+Watches::Slice Watches::NextSlice(const StoreView& view, Watch& watch) const {
+  const KeyHistory& history = *view->history();
   const uint64_t first = history.FirstOf(watch.next) + watch.passed;
   const size_t steps_max =
       watch.is_wide
@@ -551,7 +569,7 @@ Watches::Slice Watches::NextSlice(Watch& watch) const {
   // Without these, it passes all changes of the store.
   const auto own =
       LookUpChanges(watch.request.keys, std::max<Revision>(watch.next, 1),
-                    first, host_.store(), steps);
+                    first, *view, steps);
   watch.is_wide = !own.has_value();
   const size_t count = own.has_value() ? own->size() : history.end() - first;
 
@@ -576,7 +594,7 @@ Watches::Slice Watches::NextSlice(Watch& watch) const {
     if (std::exchange(last, change.revision) != change.revision) ++revisions;
     slice.changes.push_back(number);
     slice.work += kFramingBytes + change.key.size() +
-                  ValueBytes(watch.request, {number}, host_.store());
+                  ValueBytes(watch.request, {number}, *view);
   }
   // That revision may fit into a slice of its own.
   if (slice.is_large && history.FirstOf(last) > first) {
@@ -598,8 +616,8 @@ bool Watches::IsAhead(const Watch& watch) const {
   return watch.next > published_ + 1;
 }
 
-void Watches::ReportProgress(StreamId stream) {
-  Publish();
+void Watches::ReportProgress(const StoreView& view, StreamId stream) {
+  Publish(view);
   if (!TryProgress(stream)) streams_.at(stream).awaits_progress = true;
 }
 

@@ -55,36 +55,38 @@ class Watches {
 
   static constexpr Duration kGracePeriod = 5 * kSecond;
 
-  // `host` outlives it.
-  Watches(Host* host, Duration progress_interval)
+  // The pointers outlive it.
+  Watches(Host* host, ReadGate* gate, Duration progress_interval)
       : host_(*host),
+        gate_(*gate),
         progress_interval_(progress_interval),
-        lagging_(host, /*unread_max=*/SIZE_MAX,
+        lagging_(host, gate,
                  [this](StreamId stream) { return Waits(stream); }) {}
   Watches(const Watches&) = delete;
   Watches& operator=(const Watches&) = delete;
 
-  void Create(StreamId stream, CreateWatch request);
+  void Create(const StoreView& view, StreamId stream, CreateWatch request);
   void Refuse(StreamId stream, absl::Status reason);
   void Cancel(StreamId stream, int64_t id);
   void CancelAll(absl::string_view reason);
   // Reports up to which revision the stream has all its events, once its watches
   // are synced. Nothing is reported if a watch starts beyond this node's
   // revision: its client would resume too early.
-  void ReportProgress(StreamId stream);
+  void ReportProgress(const StoreView& view, StreamId stream);
   void End(StreamId stream);
 
   // Sends synced watches what the history has gained.
-  void Publish();
+  void Publish(const StoreView& view);
   // Starts over if the store has lost its history, and returns whether it has. Requires that no
   // watch is left then.
   bool NoteLostHistory();
   // In place of that, without a history: the write at this log index has changed
   // `keys`, and made `expired` expire.
-  void PublishKeys(uint64_t index, const std::vector<std::string>& expired,
+  void PublishKeys(const StoreView& view, uint64_t index,
+                   const std::vector<std::string>& expired,
                    const std::vector<std::string>& keys);
 
-  void Tick();
+  void Tick(const StoreView& view);
   Time NextDeadline() const;
   // Whether a client that has read all it was sent waits for memory.
   bool AwaitsRoom() const;
@@ -112,7 +114,6 @@ class Watches {
         false;  // Its range has too many changes to look them up by key.
     bool kept_up =
         false;  // It is unsynced only for a burst, so it gets each prev_kv.
-    bool has_prefetched = false;  // The values of its next slice.
   };
   struct Stream {
     std::map<int64_t, Handle> watches;
@@ -146,28 +147,25 @@ class Watches {
   using News = std::map<Handle, std::vector<uint64_t>>;
 
   // From the revision `first` on. Not set: they are too many for one step.
-  std::optional<News> FindNews(Revision first) const;
+  std::optional<News> FindNews(const StoreView& view, Revision first) const;
   void Send(StreamId stream, WatchUpdate update);
   // `changes`: their numbers in the history. Up to `compacted` they get no prev_kv.
-  void SendEvents(Watch& watch, const std::vector<uint64_t>& changes,
-                  Revision compacted);
-  // See Host::Prefetch. What a change has just written is cached, unless `is_old`.
-  bool Prefetch(const Watch& watch, const std::vector<uint64_t>& changes,
-                bool is_old);
+  void SendEvents(const StoreView& view, Watch& watch,
+                  const std::vector<uint64_t>& changes, Revision compacted);
   void Unsync(Handle handle, Revision next);
   // Requires a change from `next` on.
-  void UnsyncWithGrace(Handle handle, Revision next);
+  void UnsyncWithGrace(const StoreView& view, Handle handle, Revision next);
   // Keeps what the next step writes, even if that step also compacts it.
-  void PinUnpublished();
+  void PinUnpublished(const StoreView& view);
   void RenewGrace(Handle handle);
-  void EndGracePeriods();
+  void EndGracePeriods(const StoreView& view);
   void Remove(Handle handle);
   void CancelWith(Handle handle, WatchUpdate update);
   // Sends an unsynced watch its next slice, and returns the work in bytes.
-  size_t CatchUp(Handle handle);
-  Slice NextSlice(Watch& watch) const;
-  void ServeBacklog(StreamId stream, size_t& budget);
-  void ServeLarge(StreamId stream);
+  size_t CatchUp(const StoreView& view, Handle handle);
+  Slice NextSlice(const StoreView& view, Watch& watch) const;
+  void ServeBacklog(const StoreView& view, StreamId stream, size_t& budget);
+  void ServeLarge(const StoreView& view, StreamId stream);
   // The stream's large revision is about to be discarded.
   void RescueLarge(StreamId stream, const KeyHistory::Remnant& remnant);
   // For its client, or for memory.
@@ -184,6 +182,7 @@ class Watches {
   bool IsAhead(const Watch& watch) const;
 
   Host& host_;
+  ReadGate& gate_;
   const Duration progress_interval_;
   bool has_history_ = false;
   Revision published_ = 0;  // Synced watches have all events up to here.

@@ -763,10 +763,12 @@ TEST_F(WatchesTest, AnIdIsUniqueAndKnownOnlyWithinItsStream) {
 }
 
 TEST_F(WatchesTest, TheirNumberIsBounded) {
-  Watches watches(this, kSecond);
+  Watches watches(this, &service_.gate(), kSecond);
   for (size_t i = 0; i <= Watches::kWatchesMax; ++i) {
     responses_[1].clear();
-    watches.Create(1, {.keys = {std::to_string(i)}});
+    service_.gate().TryRead({}, [&](const StoreView& view) {
+      watches.Create(view, 1, {.keys = {std::to_string(i)}});
+    });
   }
   EXPECT_THAT(At(1, 0).reason.message(), HasSubstr("too many watches"));
 }

@@ -14,8 +14,9 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "core/command.h"
-#include "core/entry_format.h"
 #include "core/etcd/undo.h"
+#include "core/read/replica_status.h"
+#include "core/read/store_view.h"
 #include "core/store/arrivals.h"
 #include "core/store/user.h"
 #include "core/types.h"
@@ -51,7 +52,7 @@ class Backend {
   // no write of its keys is started before it is answered.
   //
   // A write is checked again by the latest permissions of `user`, which is null for an anonymous
-  // client.
+  // client. Times of expiry are those of wall clocks, here and in the reply.
   virtual void Execute(ClientId client, RequestId request, Command command,
                        const User* user) = 0;
 
@@ -68,19 +69,13 @@ class Backend {
   // Whether so many wait that each client should start only one at a time.
   virtual bool IsBacklogged() const { return false; }
 
-  // Whether a Transaction may be executed (core/transaction.h); always the same.
-  virtual bool MayTransact() const = 0;
+  // What it holds is behind a ReadGate.
+  virtual const ReplicaStatus& replica() const = 0;
 
-  // Where MayTransact: tells which keys come into the store. Null: WATCH hears only of
+  // In a mode with a log: tells which keys come into the store. Null: WATCH hears only of
   // changes that are there still.
   virtual Arrivals* arrivals() { return nullptr; }
 
-  // Where MayTransact: what this node holds, until it is told of something else, and the
-  // time that a write would get now, in milliseconds since the Unix epoch. Scripts look at
-  // it.
-  virtual const Store* store() const { return nullptr; }
-  // See Replica::IsApplying. Meanwhile no successful reply is given.
-  virtual bool IsApplying() const { return false; }
   // Appends the stored values that a command would read.
   virtual void AppendValuesOf(const Command& /*command*/,
                               std::vector<Value>& /*values*/) const {}
@@ -90,16 +85,7 @@ class Backend {
                         std::function<void()> /*done*/) {
     return false;
   }
-  virtual int64_t LogTime() const { return 0; }
-  // So many milliseconds the times at which the store lets keys expire are ahead of all
-  // others here: of LogTime, and of what Execute is given and answers.
-  virtual int64_t ExpiriesAhead() const { return 0; }
-  // Whether a key lives past its time, also for writes, until f + 1 voters have ticked.
-  virtual bool ExpiresByVotes() const { return false; }
 
-  // Whether writes have revisions, or may have them from the next request on
-  // (core/store/history.h).
-  virtual bool MayKeepHistory() const { return false; }
   // These require a history. Keeps the revision readable at this node for some minutes, despite
   // compactions. False: it is gone already.
   virtual bool PinHistory(Revision /*revision*/) { return false; }
@@ -112,7 +98,6 @@ class Backend {
   virtual int64_t QuotaLeft(const std::string& /*grant*/) const {
     return INT64_MAX;
   }
-  virtual uint32_t EntryFormat() const { return kFirstEntryFormat; }
 
   // What TIME adds to the clock of this machine, which may be wrong.
   virtual Duration ClockCorrection() const { return 0; }
@@ -121,18 +106,6 @@ class Backend {
   virtual uint64_t MemoryMax() const { return 0; }
   // Whether writes are refused for lack of memory or disk space, or soon will be.
   virtual bool IsShortOfSpace() const { return false; }
-
-  // Whether it still reads its data from the disk. Then only what tells of the node is
-  // asked of it, and clients hear so, as from Redis.
-  virtual bool IsLoading() const { return false; }
-  // See core/store/restore_state.h. The replica refuses requests then; this is for those that read
-  // the store themselves.
-  virtual bool IsRestoring() const { return false; }
-  // False at a member without a grant (core/grants.h).
-  virtual bool ServesData() const { return true; }
-
-  // Live keys at this node.
-  virtual size_t KeyCount() const = 0;
 
   // INFO: lines `name:value` and `# Section`, each ended by "\r\n". `sections`
   // are in lower case, with spaces between them; none stands for all.
@@ -154,15 +127,18 @@ class Backend {
   // DISTDB.BACKUP: the next page of a backup of everything that this node
   // holds; 0 begins one, and beyond four ends the one that has been idle longest.
   // NotFound for a session that is not, or no longer, under way. `detail` counts only for
-  // one that begins. Requires !IsApplying().
-  virtual absl::StatusOr<BackupPage> Backup(uint64_t session,
+  // one that begins.
+  virtual absl::StatusOr<BackupPage> Backup(const StoreView& view,
+                                            uint64_t session,
                                             BackupDetail detail) = 0;
-  // Like Backup(0, detail), but that backup leaves out damaged values instead of failing.
-  virtual absl::StatusOr<BackupPage> BeginBackupOfIntact(BackupDetail detail) {
-    return Backup(0, detail);
+  // Like Backup with session 0, but that backup leaves out damaged values instead of failing.
+  virtual absl::StatusOr<BackupPage> BeginBackupOfIntact(const StoreView& view,
+                                                         BackupDetail detail) {
+    return Backup(view, 0, detail);
   }
   // The stored values that its next page would read.
-  virtual std::vector<Value> BackupValues(uint64_t /*session*/) const {
+  virtual std::vector<Value> BackupValues(const StoreView& /*view*/,
+                                          uint64_t /*session*/) const {
     return {};
   }
   // For one of the last backups that are complete (node/backup/attestation.h). Only a node

@@ -81,7 +81,7 @@ void EtcdAdmin::Handle(const User* user, EtcdMessage& request,
     return with_members(absl::OkStatus());
   if (!HasUnrestricted(user, kAllRights))
     return done(service::PermissionDenied());
-  if (!options_.backend->MayTransact()) {
+  if (!options_.backend->replica().HasLog()) {
     return done(absl::UnimplementedError(
         "this mode has no leader and a fixed membership; in modes raft and "
         "ordered, use `distdb members`"));
@@ -111,7 +111,7 @@ void EtcdAdmin::Status(pb::StatusResponse& response) const {
   response.set_raftappliedindex(response.raftindex());
   const EtcdStatus::Member* const own = MemberOf(status, options_.member);
   response.set_islearner(own != nullptr && own->is_learner);
-  if (status.leader == 0 && options_.backend->MayTransact())
+  if (status.leader == 0 && options_.backend->replica().HasLog())
     response.add_errors("etcdserver: no leader");
   if (status.full_member != 0)
     response.add_errors(

@@ -47,11 +47,6 @@ bool IsKeepAlive(const EtcdMethod& method) {
 bool IsSnapshot(const EtcdMethod& method) {
   return method.name == "maintenance/snapshot";
 }
-bool IsOperatorsCall(absl::string_view name) {
-  return name == "maintenance/snapshot" ||
-         name == "maintenance/transfer-leadership" ||
-         name == "cluster/member/remove";
-}
 
 bool IsUrgent(const EtcdMethod& method) {
   return IsKeepAlive(method) || method.name == "kv/compaction" ||
@@ -109,9 +104,10 @@ EtcdApi::StreamId EtcdApi::Open(const EtcdMethod& method, EtcdCaller caller,
                    "use an https:// address, which needs client_tls: true in "
                    "the node's configuration; or, on a trusted network, set "
                    "allow_plain_http: true there"));
-  } else if (IsLoading()) {
-    Finish(id, absl::UnavailableError("this node is starting and replaying its "
-                                      "write-ahead log; use another node"));
+  } else if (const absl::Status state =
+                 CheckStates(status(), method.needs.allowed);
+             !state.ok()) {
+    Finish(id, state);
   } else if (stream.caller.requires_leader) {
     service_.RequireLeader(id, method.rpc->server_streaming());
   }
@@ -151,8 +147,8 @@ bool EtcdApi::MustCatchUp(const Stream& stream, EtcdMessage& request,
                           const User* user) const {
   const UserSource* const source = options_.user_source;
   if (source == nullptr || !source->MayLag()) return false;
-  // The service has its own checks, and the other calls that need rights have none.
-  if (IsOperatorsCall(stream.method->name) && source->MustConfirm(user))
+  if (stream.method->needs.user_check != UserCheck::kNone &&
+      source->MustConfirm(user))
     return true;
   if (user != nullptr || (!HasUsers() && IsLocal(*stream.method, request)))
     return false;
@@ -180,8 +176,8 @@ void EtcdApi::Identify(StreamId id, EtcdMessage& request, bool has_caught_up) {
           if (stream == nullptr) return;
           const absl::Status refusal =
               options_.user_source->RefusalOfChange(wait);
-          if (!refusal.ok() && IsOperatorsCall(stream->method->name) &&
-              !IsSnapshot(*stream->method))
+          if (!refusal.ok() &&
+              stream->method->needs.user_check == UserCheck::kRequired)
             return Finish(id, refusal);
           Identify(id, *kept, /*has_caught_up=*/true);
         });
@@ -302,19 +298,9 @@ void EtcdApi::Close(StreamId id) {
 }
 
 bool EtcdApi::Prefetch(StreamId id, absl::Span<const Value> values) {
-  Stream* const stream = Find(id);
-  const auto done = [this, id] {
-    if (Stream* const still = Find(id)) --still->prefetches;
-  };
-  if (stream == nullptr || values.empty() || !backend_.Prefetch(values, done))
-    return false;
-  ++stream->prefetches;
-  return true;
-}
-
-bool EtcdApi::IsPrefetching(StreamId id) const {
-  const auto found = streams_.find(id);
-  return found != streams_.end() && found->second.prefetches > 0;
+  return Find(id) != nullptr && backend_.Prefetch(values, [this, id] {
+    service_.gate().OnFetched(id);
+  });
 }
 
 void EtcdApi::Finish(StreamId id, const absl::Status& status) {
@@ -402,7 +388,7 @@ void EtcdApi::Fail(StreamId id, absl::Status status) {
   if (stream == nullptr) return;
   // With this code nothing was proposed, which "no leader" promises as well.
   if (absl::IsResourceExhausted(status) && stream->caller.requires_leader &&
-      HasLog() && !HasLeader())
+      backend_.replica().HasLog() && !HasLeader())
     return Finish(id, service::NoLeader());
   // The replica's errors name a flag of `distdb`.
   Finish(id, {status.code(),
@@ -445,8 +431,14 @@ void EtcdApi::Tick() {
   service_.Tick();
   for (Request& command : service_.TakeCommands()) Submit(std::move(command));
   // A snapshot that ends is erased.
-  for (auto at = snapshots_.begin(); at != snapshots_.end();)
-    SendSnapshot((at++)->first);
+  for (auto at = snapshots_.begin(); at != snapshots_.end();) {
+    const StreamId id = at->first;
+    (at++)->second.NoteUnread(Unread(id), Now());
+    if (IsSnapshotPaused(id)) continue;
+    service_.gate().TryRead(kOfBackup.allowed, [&](const StoreView& view) {
+      SendSnapshot(view, id);
+    });
+  }
   std::erase_if(stopping_, [](const auto& each) { return each->HasStopped(); });
 }
 
@@ -493,15 +485,16 @@ bool EtcdApi::EndStalledSnapshot() {
 }
 
 bool EtcdApi::IsSnapshotPaused(StreamId id) const {
-  return Unread(id) > kPauseBytes || IsPrefetching(id) || IsApplying();
+  return Unread(id) > kPauseBytes || service_.gate().IsFetching(id) ||
+         !service_.gate().IsOpen(kOfBackup.allowed);
 }
 
-void EtcdApi::SendSnapshot(StreamId id) {
+void EtcdApi::SendSnapshot(const StoreView& view, StreamId id) {
   EtcdSnapshot& snapshot = snapshots_.at(id);
-  snapshot.NoteUnread(Unread(id), Now());
-  if (IsSnapshotPaused(id)) return;
-  if (Prefetch(id, snapshot.TakeNextValues())) return;
-  const absl::StatusOr<std::string> bytes = snapshot.Next();
+  if (service_.gate().AwaitsValues(id,
+                                   [&] { return snapshot.NextValues(view); }))
+    return;
+  const absl::StatusOr<std::string> bytes = snapshot.Next(view);
   if (!bytes.ok()) return Finish(id, bytes.status());
   for (size_t at = 0; at < bytes->size(); at += kPartBytes) {
     pb::SnapshotResponse part;

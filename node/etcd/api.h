@@ -22,7 +22,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/entry_format.h"
 #include "core/event.h"
 #include "core/flow/sender.h"
 #include "core/service/host.h"
@@ -100,14 +99,10 @@ class EtcdApi : private service::Host {
     std::function<Time()> clock = EventLoop::ReadClock;
     std::function<uint64_t()> term;
     // See service::Host.
-    uint32_t first_format = kFirstEntryFormat;
-    std::function<uint32_t()> format;
     std::function<bool()> has_leader;
-    std::function<bool()> has_data;
     std::function<bool()> has_room;
     std::function<bool(size_t bytes, bool only_spare)> may_buffer =
         [](size_t, bool) { return true; };
-    std::function<bool()> has_grants = [] { return false; };
     std::function<void(absl::string_view)> log = [](absl::string_view) {};
   };
 
@@ -129,7 +124,7 @@ class EtcdApi : private service::Host {
   }
   bool HasUsers() const { return !authenticator_.users().empty(); }
   // Until the node has read its log, requests are refused.
-  bool IsLoading() const { return backend_.IsLoading(); }
+  bool IsLoading() const { return backend_.replica().IsLoading(); }
 
   // --- For the node ---
 
@@ -156,7 +151,6 @@ class EtcdApi : private service::Host {
     Time opened_at;
     uint64_t requests = 0;
     uint64_t responses = 0;
-    int prefetches = 0;  // That are under way.
     bool is_half_closed = false;
     bool is_dispatched = false;
     std::string user_name;  // Of its last request; empty if that was anonymous.
@@ -190,27 +184,14 @@ class EtcdApi : private service::Host {
   // Ends one whose client has stopped reading. False: there is none.
   bool EndStalledSnapshot();
   bool IsSnapshotPaused(StreamId id) const;
-  void SendSnapshot(StreamId id);
+  void SendSnapshot(const StoreView& view, StreamId id);
   // By the cluster's clock, so that nodes agree on the age of a token.
   WallTime WallNow() const;
 
   // service::Host.
   Time Now() const override { return options_.clock(); }
   uint64_t Random() override { return uint64_t{random_()} << 32 | random_(); }
-  const Store& store() const override { return *backend_.store(); }
-  bool IsApplying() const override { return backend_.IsApplying(); }
-  int64_t LogTime() const override {
-    return backend_.LogTime() + backend_.ExpiriesAhead();
-  }
-  bool HasLog() const override { return backend_.MayTransact(); }
-  bool MayKeepHistory() const override { return backend_.MayKeepHistory(); }
-  uint32_t FirstFormat() const override { return options_.first_format; }
-  uint32_t Format() const override { return options_.format(); }
-  bool HasData() const override { return options_.has_data(); }
-  bool ServesData() const override {
-    return options_.admin.backend->ServesData();
-  }
-  bool HasGrants() const override { return options_.has_grants(); }
+  const ReplicaStatus& status() const override { return backend_.replica(); }
   bool HasLeader() const override {
     return !IsLoading() && options_.has_leader();
   }
@@ -225,7 +206,6 @@ class EtcdApi : private service::Host {
   }
   bool IsShortOfSpace() const override { return backend_.IsShortOfSpace(); }
   bool Prefetch(StreamId id, absl::Span<const Value> values) override;
-  bool IsPrefetching(StreamId id) const override;
   bool HasRoom() const override { return options_.has_room(); }
   bool MayBuffer(size_t bytes, bool only_spare) const override {
     return options_.may_buffer(bytes, only_spare);

@@ -251,7 +251,7 @@ TEST_F(EtcdGatewayTest, AnExpiredKeyIsToldWithTheRevisionOfTheWriteThatDidIt) {
 
 // The first request of all begins the history, which takes a moment.
 TEST_F(EtcdGatewayTest, AWatchWhoseClientHasGoneDoesNotBeginWithTheHistory) {
-  keeps_history_ = true;
+  may_keep_history_ = true;
   const std::string watch = "{\"create_request\":{\"key\":\"YQ==\"}}";
   const HttpId gone = Post("/v3/watch", watch);
   const HttpId stays = Post("/v3/watch", watch);
@@ -283,7 +283,7 @@ TEST_F(EtcdGatewayTest, AWatchWhoseClientHasGoneDoesNotBeginWithTheHistory) {
 }
 
 TEST_F(EtcdGatewayTest, AdmissionLearnsAWritesUrgencyDeadlineAndCancellation) {
-  keeps_history_ = true;
+  may_keep_history_ = true;
   store_.BeginHistory(1);
   Post("/v3/lease/keepalive", R"({"ID":"7"})");
   const flow::Sender renewal = last_sender_;
@@ -302,7 +302,7 @@ TEST_F(EtcdGatewayTest, AdmissionLearnsAWritesUrgencyDeadlineAndCancellation) {
 }
 
 TEST_F(EtcdGatewayTest, NobodyHearsThatALeaseIsOverBeforeItHasEnded) {
-  keeps_history_ = true;
+  may_keep_history_ = true;
   store_.BeginHistory(1);
   store_.leases()->Grant(7, /*ttl=*/30, /*ends_at=*/0);
   const auto reply_with = [&](int64_t ttl) {
@@ -359,7 +359,7 @@ constexpr char kWatch[] = R"({"create_request":{"key":"YQ=="}})";
 class EtcdLongCallsTest : public EtcdGatewayTest {
  protected:
   EtcdLongCallsTest() {
-    keeps_history_ = true;
+    may_keep_history_ = true;
     Start({ann_});
     token_ = TokenOf("ann");
   }
@@ -447,7 +447,7 @@ TEST_F(EtcdGatewayTest, NoLogIndexIsReportedAsARevisionOnceThereIsAHistory) {
 }
 
 TEST_F(EtcdGatewayTest, AJsonWatchCatchesUpAsFastAsItsClientReads) {
-  keeps_history_ = true;
+  may_keep_history_ = true;
   store_.BeginHistory(1);
   constexpr int kEvents = 30;
   for (int i = 0; i < kEvents; ++i) {
@@ -471,7 +471,7 @@ TEST_F(EtcdGatewayTest, AJsonWatchCatchesUpAsFastAsItsClientReads) {
 TEST_F(EtcdGatewayTest, ALaggingNodeCatchesUpBeforeItPermitsARevoke) {
   const User reader{.name = "reader", .rights = kRightToRead};
   Start({reader});
-  keeps_history_ = true;
+  may_keep_history_ = true;
   store_.BeginHistory(1);
   Post({.path = "/v3/lease/revoke",
         .body = R"({"ID":7})",
@@ -502,7 +502,7 @@ TEST_F(EtcdGatewayTest, ASnapshotNeedsTheBackupPermissionForAllKeys) {
 
 TEST_F(EtcdGatewayTest, LargeReadsWaitInOrderUntilEarlierAnswersAreSent) {
   using ::testing::Key;
-  keeps_history_ = true;
+  may_keep_history_ = true;
   store_.BeginHistory(1);
   store_.Put("a", {.timestamp = Timestamp(2)}, std::string(200'000, 'x'));
   const auto read = [&](const std::string& path, const std::string& body) {
@@ -530,7 +530,7 @@ TEST_F(EtcdGatewayTest, LargeReadsWaitInOrderUntilEarlierAnswersAreSent) {
 }
 
 TEST_F(EtcdGatewayTest, ARangeThatFailsHalfwayDoesNotEndLikeAWholeOne) {
-  keeps_history_ = true;
+  may_keep_history_ = true;
   store_.BeginHistory(1);
   for (const char* key : {"a", "b", "c", "d", "e", "f", "g", "h"})
     store_.Put(key, {.timestamp = Timestamp(2)}, std::string(500'000, 'x'));

@@ -21,54 +21,61 @@ namespace {
 
 using MethodTable = absl::flat_hash_map<std::string, EtcdMethod>;
 
+struct MethodRow {
+  absl::string_view name;
+  CommandNeeds needs = {};
+};
+// The service checks each request of the call.
+constexpr CommandNeeds kOfService = kOfLoadedNode;
+
 MethodTable MakeMethodTable() {
-  const std::map<absl::string_view, absl::string_view> names = {
-      {"Range", "kv/range"},
-      {"RangeStream", "kv/range"},
-      {"Put", "kv/put"},
-      {"DeleteRange", "kv/deleterange"},
-      {"Txn", "kv/txn"},
-      {"Compact", "kv/compaction"},
-      {"LeaseGrant", "lease/grant"},
-      {"LeaseRevoke", "lease/revoke"},
-      {"LeaseKeepAlive", "lease/keepalive"},
-      {"LeaseTimeToLive", "lease/timetolive"},
-      {"LeaseLeases", "lease/leases"},
-      {"Alarm", "maintenance/alarm"},
-      {"Status", "maintenance/status"},
-      {"Defragment", "maintenance/defragment"},
-      {"HashKV", "maintenance/hash"},
-      {"MemberList", "cluster/member/list"},
-      {"MemberAdd", "cluster/member/add"},
-      {"MemberRemove", "cluster/member/remove"},
-      {"MemberPromote", "cluster/member/promote"},
-      {"MoveLeader", "maintenance/transfer-leadership"},
-      {"Watch", "watch"},
-      {"Snapshot", "maintenance/snapshot"},
-      {"Authenticate", "auth/authenticate"},
-      {"AuthEnable", "auth/enable"},
-      {"AuthDisable", "auth/disable"},
-      {"AuthStatus", "auth/status"},
-      {"UserAdd", "auth/user/add"},
-      {"UserGet", "auth/user/get"},
-      {"UserList", "auth/user/list"},
-      {"UserDelete", "auth/user/delete"},
-      {"UserChangePassword", "auth/user/changepw"},
-      {"UserGrantRole", "auth/user/grant"},
-      {"UserRevokeRole", "auth/user/revoke"},
-      {"RoleAdd", "auth/role/add"},
-      {"RoleGet", "auth/role/get"},
-      {"RoleList", "auth/role/list"},
-      {"RoleDelete", "auth/role/delete"},
-      {"RoleGrantPermission", "auth/role/grant"},
-      {"RoleRevokePermission", "auth/role/revoke"},
-      {"Lock", "lock/lock"},
-      {"Unlock", "lock/unlock"},
-      {"Campaign", "election/campaign"},
-      {"Proclaim", "election/proclaim"},
-      {"Leader", "election/leader"},
-      {"Observe", "election/observe"},
-      {"Resign", "election/resign"},
+  const std::map<absl::string_view, MethodRow> rows = {
+      {"Range", {"kv/range", kOfService}},
+      {"RangeStream", {"kv/range", kOfService}},
+      {"Put", {"kv/put", kOfService}},
+      {"DeleteRange", {"kv/deleterange", kOfService}},
+      {"Txn", {"kv/txn", kOfService}},
+      {"Compact", {"kv/compaction", kOfService}},
+      {"LeaseGrant", {"lease/grant", kOfService}},
+      {"LeaseRevoke", {"lease/revoke", kOfService}},
+      {"LeaseKeepAlive", {"lease/keepalive", kOfService}},
+      {"LeaseTimeToLive", {"lease/timetolive", kOfService}},
+      {"LeaseLeases", {"lease/leases", kOfService}},
+      {"Alarm", {"maintenance/alarm", kOfLoadedNode}},
+      {"Status", {"maintenance/status", kOfLoadedNode}},
+      {"Defragment", {"maintenance/defragment", kOfLoadedNode}},
+      {"HashKV", {"maintenance/hash", kOfService}},
+      {"MemberList", {"cluster/member/list", kOfLoadedNode}},
+      {"MemberAdd", {"cluster/member/add", kOfLoadedNode}},
+      {"MemberRemove", {"cluster/member/remove", kOfReconfiguration}},
+      {"MemberPromote", {"cluster/member/promote", kOfLoadedNode}},
+      {"MoveLeader", {"maintenance/transfer-leadership", kOfReconfiguration}},
+      {"Watch", {"watch", kOfService}},
+      {"Snapshot", {"maintenance/snapshot", kOfBackup}},
+      {"Authenticate", {"auth/authenticate", kOfLoadedNode}},
+      {"AuthEnable", {"auth/enable", kOfService}},
+      {"AuthDisable", {"auth/disable", kOfService}},
+      {"AuthStatus", {"auth/status", kOfService}},
+      {"UserAdd", {"auth/user/add", kOfService}},
+      {"UserGet", {"auth/user/get", kOfService}},
+      {"UserList", {"auth/user/list", kOfService}},
+      {"UserDelete", {"auth/user/delete", kOfService}},
+      {"UserChangePassword", {"auth/user/changepw", kOfService}},
+      {"UserGrantRole", {"auth/user/grant", kOfService}},
+      {"UserRevokeRole", {"auth/user/revoke", kOfService}},
+      {"RoleAdd", {"auth/role/add", kOfService}},
+      {"RoleGet", {"auth/role/get", kOfService}},
+      {"RoleList", {"auth/role/list", kOfService}},
+      {"RoleDelete", {"auth/role/delete", kOfService}},
+      {"RoleGrantPermission", {"auth/role/grant", kOfService}},
+      {"RoleRevokePermission", {"auth/role/revoke", kOfService}},
+      {"Lock", {"lock/lock", kOfService}},
+      {"Unlock", {"lock/unlock", kOfService}},
+      {"Campaign", {"election/campaign", kOfService}},
+      {"Proclaim", {"election/proclaim", kOfService}},
+      {"Leader", {"election/leader", kOfService}},
+      {"Observe", {"election/observe", kOfService}},
+      {"Resign", {"election/resign", kOfService}},
   };
   auto& factory = *google::protobuf::MessageFactory::generated_factory();
   MethodTable table;
@@ -76,9 +83,10 @@ MethodTable MakeMethodTable() {
     for (int i = 0; i < file->service_count(); ++i) {
       for (int j = 0; j < file->service(i)->method_count(); ++j) {
         const auto* rpc = file->service(i)->method(j);
-        const EtcdMethod method{rpc, names.at(rpc->name()),
-                                factory.GetPrototype(rpc->input_type()),
-                                factory.GetPrototype(rpc->output_type())};
+        const MethodRow& row = rows.at(rpc->name());
+        const EtcdMethod method{
+            rpc, row.name, factory.GetPrototype(rpc->input_type()),
+            factory.GetPrototype(rpc->output_type()), row.needs};
         // As in etcd, JSON has no RangeStream.
         if (rpc->name() != "RangeStream") table[method.name] = method;
         table[absl::StrCat("/", rpc->service()->full_name(), "/",

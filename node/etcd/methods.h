@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "node/api/command_needs.h"
 
 namespace distdb {
 
@@ -22,6 +23,7 @@ struct EtcdMethod {
   // Prototypes.
   const EtcdMessage* request = nullptr;
   const EtcdMessage* response = nullptr;
+  CommandNeeds needs = {};
 };
 
 // By its gRPC path or its name. An unknown one gets an error with a remedy.

@@ -19,13 +19,13 @@ absl::Status NotRetriable(const absl::Status& error) {
 
 }  // namespace
 
-absl::StatusOr<std::string> EtcdSnapshot::Next() {
-  return converter_ == nullptr ? NextNative() : NextConverted();
+absl::StatusOr<std::string> EtcdSnapshot::Next(const StoreView& view) {
+  return converter_ == nullptr ? NextNative(view) : NextConverted(view);
 }
 
-std::vector<Value> EtcdSnapshot::TakeNextValues() {
-  if (std::exchange(has_told_values_, true)) return {};
-  return backend_.BackupValues(session_);
+std::vector<Value> EtcdSnapshot::NextValues(const StoreView& view) const {
+  if (converter_ != nullptr && !converter_->WantsPage()) return {};
+  return backend_.BackupValues(view, session_);
 }
 
 bool EtcdSnapshot::IsWaiting() const {
@@ -39,16 +39,15 @@ std::unique_ptr<EtcdConverter> EtcdSnapshot::Cancel() {
   return std::move(converter_);
 }
 
-absl::StatusOr<std::string> EtcdSnapshot::NextConverted() {
+absl::StatusOr<std::string> EtcdSnapshot::NextConverted(const StoreView& view) {
   if (converter_->WantsPage()) {
     absl::StatusOr<BackupPage> page =
-        backend_.Backup(session_, BackupDetail::kExport);
+        backend_.Backup(view, session_, BackupDetail::kExport);
     if (!page.ok()) {
       done_ = true;
       return session_ == 0 ? page.status() : NotRetriable(page.status());
     }
     session_ = page->session;
-    has_told_values_ = false;
     converter_->AddPage(std::move(page->bytes), page->last);
   }
   absl::StatusOr<EtcdConverter::Output> output = converter_->TakeOutput();
@@ -58,9 +57,9 @@ absl::StatusOr<std::string> EtcdSnapshot::NextConverted() {
   return std::move(output->bytes);
 }
 
-absl::StatusOr<std::string> EtcdSnapshot::NextNative() {
+absl::StatusOr<std::string> EtcdSnapshot::NextNative(const StoreView& view) {
   const absl::StatusOr<BackupPage> page =
-      backend_.Backup(session_, BackupDetail::kUsers);
+      backend_.Backup(view, session_, BackupDetail::kUsers);
   if (!page.ok()) {
     done_ = true;
     return page.status();
@@ -70,7 +69,6 @@ absl::StatusOr<std::string> EtcdSnapshot::NextNative() {
     bytes = encoder_.Begin({page->cluster_id, page->node.value(), seconds_});
   }
   session_ = page->session;
-  has_told_values_ = false;
   if (!page->bytes.empty()) {
     bytes += encoder_.Head(page->bytes, CountEntries(page->bytes));
     bytes += page->bytes;

@@ -1,7 +1,7 @@
 // EtcdSnapshot: a backup of all that a node holds, as `etcdctl snapshot save` takes it.
 //
 //   EtcdSnapshot snapshot(backend, seconds, converter);
-//   while (!snapshot.done()) … = snapshot.Next();      // a part of the file
+//   while (!snapshot.done()) … = snapshot.Next(view);  // a part of the file
 //
 // The file is a distdb backup, or a snapshot in etcd's format. `distdb restore` reads both. Its
 // size is what etcdctl asks of one that ends with a checksum.
@@ -37,9 +37,9 @@ class EtcdSnapshot {
         converter_(std::move(converter)) {}
 
   // What follows in the file, which may be nothing yet. After an error there is nothing more.
-  absl::StatusOr<std::string> Next();
-  // The stored values that it is going to read. Each page's are returned once.
-  std::vector<Value> TakeNextValues();
+  absl::StatusOr<std::string> Next(const StoreView& view);
+  // The stored values that it is going to read.
+  std::vector<Value> NextValues(const StoreView& view) const;
   bool done() const { return done_; }
   // Whether Next would make no progress, because the converter is busy.
   bool IsWaiting() const;
@@ -59,8 +59,8 @@ class EtcdSnapshot {
   std::unique_ptr<EtcdConverter> Cancel();
 
  private:
-  absl::StatusOr<std::string> NextNative();
-  absl::StatusOr<std::string> NextConverted();
+  absl::StatusOr<std::string> NextNative(const StoreView& view);
+  absl::StatusOr<std::string> NextConverted(const StoreView& view);
   std::string Padding() const;
 
   Backend& backend_;
@@ -71,7 +71,6 @@ class EtcdSnapshot {
   std::vector<std::string> warnings_;
   size_t unread_bytes_ = 0;
   Time progress_at_;
-  bool has_told_values_ = false;
   bool done_ = false;
 };
 

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/read/test_util.h"
 #include "core/store/store.h"
 #include "net/event_loop.h"
 #include "net/http/http_server.h"
@@ -41,9 +42,13 @@ struct FakeHttp : HttpReplies {
   std::vector<HttpId> aborted;
 };
 
-class EtcdTestNode : private Backend {
+class EtcdTestNode : private Backend, protected FakeStatus {
  protected:
-  EtcdTestNode() { Start({}); }
+  EtcdTestNode() {
+    format_ = kFirstEntryFormat;
+    may_keep_history_ = false;
+    Start({});
+  }
 
   void Start(std::vector<User> users, bool is_on_loopback = true) {
     EtcdApi::Options options{.cluster = 1,
@@ -62,11 +67,9 @@ class EtcdTestNode : private Backend {
     options.cancel = [this](ClientId, RequestId id) {
       cancelled_.push_back(id);
     };
-    options.format = [] { return kFirstEntryFormat; };
     options.term = [] { return 0; };
     options.user_source = user_source_;
     options.has_leader = [] { return true; };
-    options.has_data = [this] { return has_data_; };
     options.has_room = [this] {
       return absl::c_none_of(http_.answers, [](const auto& each) {
         return each.second.body.size() > 100'000;
@@ -95,10 +98,6 @@ class EtcdTestNode : private Backend {
   int CodeOf(HttpId id) { return http_.answers.at(id).code; }
 
   Time now_;
-  Store store_;
-  bool has_log_ = true;
-  bool keeps_history_ = false;
-  bool has_data_ = true;
   UserSource* user_source_ = nullptr;
   EtcdStatus status_;
   std::vector<Request> asked_;
@@ -111,10 +110,7 @@ class EtcdTestNode : private Backend {
 
  private:
   void Execute(ClientId, RequestId, Command, const User*) override {}
-  bool MayTransact() const override { return has_log_; }
-  bool MayKeepHistory() const override { return keeps_history_; }
-  const Store* store() const override { return &store_; }
-  size_t KeyCount() const override { return 0; }
+  const ReplicaStatus& replica() const override { return *this; }
   std::string Info(const std::string&) const override { return ""; }
   std::string Nodes() const override { return ""; }
   std::string Status(bool) const override { return ""; }
@@ -123,7 +119,8 @@ class EtcdTestNode : private Backend {
       const std::vector<std::string>&) override {
     return "OK";
   }
-  absl::StatusOr<BackupPage> Backup(uint64_t, BackupDetail) override {
+  absl::StatusOr<BackupPage> Backup(const StoreView&, uint64_t,
+                                    BackupDetail) override {
     return BackupPage{.session = 1, .last = true};
   }
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -49,6 +50,7 @@
 #include "node/fuzz/etcd_snapshots.h"
 #include "node/fuzz/grpc_streams.h"
 #include "node/redis/client_list.h"
+#include "node/redis/commands/client_reads.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/scan_cursors.h"
 #include "node/redis/connection.h"
@@ -303,6 +305,7 @@ class Answering : public RespServer {
   void Publish(absl::string_view /*key*/, KeyEvent /*event*/) override {}
   void DisconnectSubscribers() override {}
   void Flush() override {}
+  ReadGate& gate() override { return reads_.gate(); }
   void StopAccepting() override {}
   bool IsIdle() const override { return true; }
   RespServerStats Stats() const override { return {}; }
@@ -313,8 +316,12 @@ class Answering : public RespServer {
     pipeline_.TakeAnswers(output);
     while (pipeline_.CanStart(0) || !requests_.empty()) {
       pipeline_.Start(0, requests_);
-      for (auto& [id, command, job, prefetched] :
-           std::exchange(requests_, {})) {
+      for (auto& [id, command, job, reader] : std::exchange(requests_, {})) {
+        if (reader != nullptr) {
+          gate().TryRead({}, std::bind_front(&StoreReader::Read, reader));
+          OnReply({.client = ClientId(1), .request = id});
+          continue;
+        }
         if (job == nullptr) {
           backend_.Execute(ClientId(1), id, std::move(command),
                            /*user=*/nullptr);
@@ -346,7 +353,8 @@ class Answering : public RespServer {
   }
 
   FakeBackend backend_;
-  ScriptRunner scripts_{Loop(), &backend_, kValueBytesMax,
+  ClientReads reads_{Loop(), &backend_, /*on_fetched=*/nullptr};
+  ScriptRunner scripts_{Loop(), &backend_, &reads_.gate(), kValueBytesMax,
                         [this](Reply reply) { OnReply(std::move(reply)); }};
   ScanCursors cursors_;
   ClientList clients_{[] { return Time(0); }};

@@ -11,7 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/apply/permits.h"
+#include "core/read/read_gate.h"
 #include "core/types.h"
 #include "node/api/sign_in_pace.h"
 #include "node/api/users.h"
@@ -42,25 +42,17 @@ bool IsForSubscribers(absl::string_view name) {
                      });
 }
 
-// As in Redis, where a client may connect, sign in and ask how far the server is.
-bool WorksWhileLoading(absl::string_view name) {
-  constexpr absl::string_view kNames[] = {
-      "acl",       "auth",    "client",       "command",       "config",
-      "discard",   "echo",    "exec",         "hello",         "info",
-      "multi",     "quit",    "distdb.nodes", "distdb.status", "psubscribe",
-      "reset",     "role",    "select",       "punsubscribe",  "slowlog",
-      "subscribe", "unwatch", "unsubscribe",  "time"};
-  return std::any_of(std::begin(kNames), std::end(kNames),
-                     [name](absl::string_view each) {
-                       return absl::EqualsIgnoreCase(each, name);
-                     });
-}
-
-// A health check, and what would report the keys of a restore. These never reach the replica.
-bool NeedsWholeStore(absl::string_view name) {
-  return absl::EqualsIgnoreCase(name, "ping") ||
-         absl::EqualsIgnoreCase(name, "subscribe") ||
-         absl::EqualsIgnoreCase(name, "psubscribe");
+// Empty unless the replica's state refuses the request.
+std::string DenialByState(const ReplicaStatus& replica,
+                          const CommandArguments& arguments) {
+  if (CheckStates(replica, /*allowed=*/{}).ok()) return "";
+  const absl::Status refusal = CheckStates(replica, NeedsOf(arguments).allowed);
+  if (refusal.ok()) return "";
+  // Clients know these words of Redis.
+  if (replica.IsLoading())
+    return "LOADING distdb is loading the dataset in memory";
+  return absl::StrCat(IsRestoreInProgress(refusal) ? "LOADING " : "NOPERM ",
+                      refusal.message());
 }
 
 }  // namespace
@@ -99,7 +91,8 @@ bool Connection::RunsTransaction(const CommandArguments& arguments) const {
 }
 
 UserCheck Connection::UserCheckBefore(const CommandArguments& arguments) const {
-  return RunsTransaction(arguments) ? queued_check_ : UserCheckOf(arguments);
+  return RunsTransaction(arguments) ? queued_check_
+                                    : NeedsOf(arguments).user_check;
 }
 
 TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
@@ -111,25 +104,14 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
         arguments.size() > 1 ? arguments[1] : std::string(), 0, kWordBytesMax);
   }
   if (context.backend != nullptr && !client_.multi.open() &&
-      !context.backend->IsLoading() &&
-      RepeatsFinish(arguments, context.backend->store()))
+      RepeatsFinish(arguments, context.backend->replica()))
     return MakeSimple("OK");
   std::string denial =
       client_.HasUsers() ? Denial(client_.user, arguments) : std::string();
   if (denial.empty() && client_.multi.open() && StandsAlone(arguments))
     denial = "ERR Command not allowed inside a transaction";
-  if (denial.empty() && context.backend != nullptr &&
-      context.backend->IsLoading() && !WorksWhileLoading(arguments[0])) {
-    denial = "LOADING distdb is loading the dataset in memory";
-  }
-  if (denial.empty() && context.backend != nullptr &&
-      !context.backend->ServesData() && IsAboutKeys(arguments)) {
-    denial = absl::StrCat("NOPERM ", HoldsNoGrant().message());
-  }
-  if (denial.empty() && context.backend != nullptr &&
-      context.backend->IsRestoring() && NeedsWholeStore(arguments[0])) {
-    denial = absl::StrCat("LOADING ", kRestoreInProgress);
-  }
+  if (denial.empty() && context.backend != nullptr)
+    denial = DenialByState(context.backend->replica(), arguments);
   if (denial.empty() && !client_.verified.ok() &&
       !CredentialsOf(arguments).has_value()) {
     denial = absl::StrCat("UNAVAILABLE ", client_.verified.status().message());
@@ -152,7 +134,7 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
                        own->in_transaction == Within::kAtOnce;
   const bool queued = client_.multi.open() && !at_once;
   queued_check_ = client_.multi.open()
-                      ? std::max(queued_check_, UserCheckOf(arguments))
+                      ? std::max(queued_check_, NeedsOf(arguments).user_check)
                       : UserCheck::kNone;
   context.user = client_.user;
   const size_t bytes = queued ? BytesOf(arguments) : 0;

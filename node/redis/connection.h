@@ -11,8 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "core/types.h"
+#include "node/api/command_needs.h"
 #include "node/redis/client_list.h"
-#include "node/redis/commands/admin_commands.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/task.h"
 

@@ -33,6 +33,7 @@ class Together : public Task {
     size_t command = 0;
     uint32_t part = 0;
     Command asks;
+    StoreReader* reader = nullptr;
   };
 
   Together(Access access, std::vector<TaskPtr> commands)
@@ -48,7 +49,7 @@ class Together : public Task {
       asked.clear();
       commands_[i]->Start(asked);
       for (PartRequest& each : asked) {
-        calls.push_back({i, each.part, std::move(each.command)});
+        calls.push_back({i, each.part, std::move(each.command), each.reader});
       }
     }
     return calls;
@@ -92,8 +93,9 @@ class ReadTogether : public Together {
       bytes_ += command->reply_bytes();
     }
     for (Call& call : calls_) {
-      requests.push_back(
-          {static_cast<uint32_t>(missing_++), std::move(call.asks)});
+      requests.push_back({.part = static_cast<uint32_t>(missing_++),
+                          .command = std::move(call.asks),
+                          .reader = call.reader});
     }
     if (missing_ == 0) End();
   }

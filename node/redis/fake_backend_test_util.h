@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "core/command.h"
+#include "core/read/test_util.h"
 #include "core/store/arrivals.h"
 #include "core/transaction.h"
 #include "gtest/gtest.h"
@@ -25,13 +26,18 @@
 
 namespace distdb {
 
-class FakeBackend : public Backend {
+class FakeBackend : public Backend, private FakeStatus {
  public:
   struct Pending {
     ClientId client;
     RequestId request;
     Command command;
   };
+
+  FakeBackend() {
+    format_ = kFirstEntryFormat;
+    may_keep_history_ = false;
+  }
 
   void Execute(ClientId client, RequestId request, Command command,
                const User* /*user*/) override {
@@ -44,13 +50,13 @@ class FakeBackend : public Backend {
   }
   void AppendValuesOf(const Command& command,
                       std::vector<Value>&) const override {
-    if (script_store == nullptr) return;
+    if (!notes_prefetches) return;
     if (const Get* const get = std::get_if<Get>(&command))
       prefetched_keys.push_back(get->key);
   }
-  const Store* store() const override { return script_store; }
+  const ReplicaStatus& replica() const override { return *this; }
   bool IsBacklogged() const override { return is_backlogged; }
-  bool MayTransact() const override { return transacts; }
+  bool HasLog() const override { return transacts; }
   Arrivals* arrivals() override { return &key_arrivals; }
   size_t KeyCount() const override { return map.size(); }
   std::string Info(const std::string& section) const override {
@@ -59,7 +65,7 @@ class FakeBackend : public Backend {
   std::string Nodes() const override { return "node-1\n"; }
   std::string Status(bool) const override { return "well\n"; }
   std::string StatusJson(bool) const override { return "{}\n"; }
-  absl::StatusOr<BackupPage> Backup(uint64_t session,
+  absl::StatusOr<BackupPage> Backup(const StoreView& /*view*/, uint64_t session,
                                     BackupDetail /*detail*/) override {
     if (session > 1) return absl::NotFoundError("no such backup");
     return BackupPage{.session = 1,
@@ -84,7 +90,7 @@ class FakeBackend : public Backend {
   std::deque<Pending> pending;
   size_t pending_max = 0;
   Duration abandons_after = kNever.value();
-  const Store* script_store = nullptr;
+  bool notes_prefetches = false;
   mutable std::vector<std::string> prefetched_keys;
   bool is_backlogged = false;
   std::map<std::string, std::string> map;

@@ -57,7 +57,8 @@ std::optional<Command> WriteOf(const std::vector<CommandArguments>& commands) {
     task = connection.Understand(each);
   std::vector<PartRequest> parts;
   task->Start(parts);
-  if (parts.empty() || parts[0].job != nullptr || !IsWrite(parts[0].command))
+  if (parts.empty() || parts[0].job != nullptr || parts[0].reader != nullptr ||
+      !IsWrite(parts[0].command))
     return std::nullopt;
   return parts[0].command;
 }

@@ -175,7 +175,7 @@ void Pipeline::PassOn(uint64_t serial, std::vector<BackendRequest>& requests) {
       get->is_joined = std::exchange(has_get, true);
     requests.push_back({RequestId((serial << kPartBits) | part.part),
                         std::move(part.command), std::move(part.job),
-                        std::move(part.prefetched)});
+                        part.reader});
   }
 }
 

@@ -67,7 +67,7 @@ class Pipeline {
     Command command;
     // As in PartRequest.
     std::shared_ptr<ScriptJob> job;
-    std::vector<Value> prefetched = {};
+    StoreReader* reader = nullptr;
   };
 
   // `slow_log` is told how long the client's requests take, and `stats` of each; null:

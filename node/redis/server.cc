@@ -31,6 +31,7 @@
 #include "node/redis/client_list.h"
 #include "node/redis/command_stats.h"
 #include "node/redis/commands/acl.h"
+#include "node/redis/commands/client_reads.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/scan_cursors.h"
 #include "node/redis/commands/slow_log.h"
@@ -82,6 +83,7 @@ class Server : public RespServer, public Session::Owner {
   }
   void Publish(absl::string_view key, KeyEvent event) override;
   void Flush() override;
+  ReadGate& gate() override { return reads_.gate(); }
   RespServerStats Stats() const override;
   void StopAccepting() override { acceptor_.reset(); }
   bool IsIdle() const override {
@@ -120,7 +122,12 @@ class Server : public RespServer, public Session::Owner {
         return SlowLog::Client{client->context.address, client->name};
       }};
   CommandStats command_stats_;
-  ScriptRunner scripts_{loop_, backend_, options_.value_bytes_max,
+  ClientReads reads_{loop_, backend_, [this](ClientId client) {
+                       if (sessions_.contains(client))
+                         sessions_.at(client)->OnFetched();
+                     }};
+  ScriptRunner scripts_{loop_, backend_, &reads_.gate(),
+                        options_.value_bytes_max,
                         [this](Reply reply) { OnReply(std::move(reply)); }};
   SessionMemory memory_;
   // Unlike Abseil's tables, it has the same order in each process, which the simulator needs.
@@ -181,6 +188,7 @@ void Server::Accept(UniqueFd socket) {
   auto session = std::make_unique<Session>(
       std::move(stream),
       CommandContext{.backend = backend_,
+                     .gate = &reads_.gate(),
                      .cursors = &cursors_,
                      .users = &options_.users,
                      .user_source = options_.user_source,
@@ -190,7 +198,7 @@ void Server::Accept(UniqueFd socket) {
                      .stats = &command_stats_,
                      .scripts = &scripts_,
                      .network = &admission_.Enter(network),
-                     .transacts = backend_->MayTransact(),
+                     .transacts = backend_->replica().HasLog(),
                      .value_bytes_max = options_.value_bytes_max,
                      .client = id,
                      .address = ToString(*peer),
@@ -255,6 +263,7 @@ void Server::DisconnectSubscribers() {
 }
 
 void Server::OnReply(Reply reply) {
+  if (reads_.TakeReply(reply)) return;
   if (reply.client == ScriptRunner::kSelf) {
     return scripts_.OnReply(std::move(reply));
   }
@@ -293,6 +302,7 @@ void Server::OnActivity(Session* session) {
 }
 
 void Server::Flush() {
+  reads_.Poll();
   for (const ClientId id : active_) {
     const auto found = sessions_.find(id);
     if (found == sessions_.end()) continue;

@@ -72,6 +72,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
+#include "core/read/read_gate.h"
 #include "core/types.h"
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"
@@ -159,6 +160,8 @@ class RespServer {
 
   // Writes the replies of this turn, as far as the sockets take them.
   virtual void Flush() = 0;
+  // For the keys of the events to Publish.
+  virtual ReadGate& gate() = 0;
 
   // For an end in order: from now on nobody is accepted, and once it is idle,
   // every request that has come has its answer, and the client has been sent

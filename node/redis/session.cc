@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
+#include "core/read/read_gate.h"
 #include "core/types.h"
 #include "net/event_loop.h"
 #include "net/resp/request_parser.h"
@@ -23,7 +24,6 @@
 #include "net/stream.h"
 #include "node/api/backend.h"
 #include "node/api/user_source.h"
-#include "node/redis/commands/admin_commands.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/request_note.h"
 #include "node/redis/commands/task.h"
@@ -59,6 +59,7 @@ Session::Session(std::unique_ptr<Stream> stream, const CommandContext& context,
       pipeline_(context.slow_log, context.client, context.stats) {}
 
 Session::~Session() {
+  context_.gate->Cancel(id().value());
   memory_->all_bytes -= counted_bytes_;
   memory_->queued_bytes -= counted_queued_;
   memory_->discarded.Add(std::move(backlog_));
@@ -183,32 +184,20 @@ void Session::Pump() {
   do {
     ParseRequests(backlog_bytes);
     pipeline_.set_one_write_at_a_time(context_.backend->IsBacklogged());
-    if (is_fetched_ == nullptr) pipeline_.Start(output_.size(), requests_);
-    if (AwaitsDisk()) return TakeAnswers();
-    for (auto& [id, command, job, prefetched] : requests_) {
-      if (job != nullptr) {
-        context_.scripts->Add(context_.client, id, std::move(job));
-      } else {
-        context_.backend->Execute(context_.client, id, std::move(command),
-                                  connection_.user());
-      }
-    }
-    requests_.clear();
+    // All requests wait together: the reads of one MGET must reach the replica in one turn.
+    if (!context_.gate->AwaitsValues(id().value(),
+                                     [this] { return StartTasks(); }))
+      SendRequests();
     TakeAnswers();
   } while (CanGoOn() && backlog_bytes > 0);
   if (CanGoOn()) PumpLater();
 }
 
-// All requests wait together: the reads of one MGET must reach the replica in one turn.
-bool Session::AwaitsDisk() {
-  if (is_fetched_ != nullptr) {
-    if (!*is_fetched_) return true;
-    is_fetched_ = nullptr;
-    return false;
-  }
+std::vector<Value> Session::StartTasks() {
+  pipeline_.Start(output_.size(), requests_);
   std::vector<Value> values;
   for (const Pipeline::BackendRequest& each : requests_) {
-    values.insert(values.end(), each.prefetched.begin(), each.prefetched.end());
+    if (each.reader != nullptr) continue;
     if (each.job == nullptr) {
       context_.backend->AppendValuesOf(each.command, values);
       continue;
@@ -217,17 +206,38 @@ bool Session::AwaitsDisk() {
       context_.backend->AppendValuesOf(Get{.key = std::string(key)}, values);
     });
   }
-  if (values.empty()) return false;
-  auto is_fetched = std::make_shared<bool>(false);
-  const auto resume = [this, weak = std::weak_ptr(is_fetched)] {
-    const auto flag = weak.lock();
-    if (flag == nullptr) return;  // The session has ended.
-    *flag = true;
-    PumpLater();
+  return values;
+}
+
+void Session::SendRequests() {
+  is_sending_ = true;
+  // A read that is served at once may append requests.
+  for (size_t next = 0; next < requests_.size();) {
+    auto& [request, command, job, reader] = requests_[next++];
+    if (job != nullptr) {
+      context_.scripts->Add(id(), request, std::move(job));
+    } else if (reader != nullptr) {
+      ReadStore(request, reader);
+    } else {
+      context_.backend->Execute(id(), request, std::move(command),
+                                connection_.user());
+    }
+  }
+  requests_.clear();
+  is_sending_ = false;
+}
+
+void Session::ReadStore(RequestId request, StoreReader* reader) {
+  const auto answer = [this, request](const absl::Status& status) {
+    Reply reply{.client = id(), .request = request, .status = status};
+    if (is_sending_) return pipeline_.HandleReply(std::move(reply), requests_);
+    owner_->OnReply(std::move(reply));
   };
-  if (!context_.backend->Prefetch(values, resume)) return false;
-  is_fetched_ = std::move(is_fetched);
-  return true;
+  const auto serve = [reader, answer](const StoreView& view) {
+    reader->Read(view);
+    answer(absl::OkStatus());
+  };
+  context_.gate->Read(id().value(), reader->Needs(), serve, answer);
 }
 
 void Session::ParseRequests(size_t& bytes_max) {
@@ -312,7 +322,7 @@ bool Session::HoldToVerify(RequestParser::Arguments& arguments) {
   if (as.has_value()) {
     source->Verify(std::string(as->user), std::string(as->password), resume);
   } else {
-    const bool changes = check == UserCheck::kForReconfiguration;
+    const bool changes = check == UserCheck::kRequired;
     source->CatchUp(/*timeout=*/0, [=](const absl::Status& wait) {
       const absl::Status refusal = source->RefusalOfChange(wait);
       if (changes && !refusal.ok()) return resume(refusal);
@@ -409,7 +419,7 @@ bool Session::GiveUpWhenStuck(Time since) {
 }
 
 bool Session::CanGoOn() const {
-  if (is_fetched_ != nullptr && !*is_fetched_) return false;
+  if (context_.gate->IsFetching(id().value())) return false;
   if (!requests_.empty() || pipeline_.CanStart(output_.size()) || MayTakeHeld())
     return true;
   return parsing_ && HasRoom() &&

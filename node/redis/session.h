@@ -98,6 +98,8 @@ class Session : public FdHandler {
     // Whether there is time in this turn for a step of a TLS handshake, which may cost
     // a signature. Else the session asks again in the next one.
     virtual bool MayShakeHands() = 0;
+    // Passes it to the HandleReply of its session.
+    virtual void OnReply(Reply reply) = 0;
   };
 
   // `loop`, `owner`, `memory` and what `context` points to outlive the session.
@@ -163,6 +165,8 @@ class Session : public FdHandler {
   uint64_t bytes_out() const { return bytes_out_; }
   const Pipeline::Counts& counts() const { return pipeline_.counts(); }
 
+  // Its values are in the cache now.
+  void OnFetched() { PumpLater(); }
   void OnReady(Interest ready) override;
   bool ServesClients() const override { return true; }
 
@@ -172,8 +176,10 @@ class Session : public FdHandler {
   void Read();
   // Parses, starts and finishes what can be, and leaves room for others.
   void Pump();
-  // Whether the next requests wait for stored values that are not cached. They wait only once.
-  bool AwaitsDisk();
+  // Returns the stored values that the next requests will read.
+  std::vector<Value> StartTasks();
+  void SendRequests();
+  void ReadStore(RequestId request, StoreReader* reader);
   // Takes at most `bytes_max` from the backlog, and counts it off.
   void ParseRequests(size_t& bytes_max);
   bool MayTakeHeld() const;
@@ -224,7 +230,7 @@ class Session : public FdHandler {
   Pipeline pipeline_;
   // What the backend is to be asked in the next turn.
   std::vector<Pipeline::BackendRequest> requests_;
-  std::shared_ptr<bool> is_fetched_;  // Set while they wait for the disk.
+  bool is_sending_ = false;
   ByteQueue output_;
 
   // The client may still make requests; false after QUIT or an error.

@@ -92,9 +92,8 @@ TEST_F(LaggingSessionTest, AQueuedReconfigurationIsDiscardedIfTheWaitFails) {
 using SessionTest = RespServerTest;
 
 TEST_F(SessionTest, PrefetchesTheKeysThatAScriptDeclares) {
-  const Store store;
   backend_.transacts = true;
-  backend_.script_store = &store;
+  backend_.notes_prefetches = true;
   StartServer();
   Connection client = Connect();
   EXPECT_EQ(Call(client, {"EVAL", "return 1", "2", "a", "b", "c"}), ":1");

@@ -45,7 +45,7 @@ TaskPtr SignIn(const Credentials& as, ClientState& client) {
   if (!client.HasUsers() && as.user == kDefaultUser) return nullptr;
   if (!client.verified.ok()) {
     return MakeError(
-        context.backend->IsLoading()
+        context.backend->replica().IsLoading()
             ? "LOADING distdb is loading the dataset in memory"
             : absl::StrCat("TRYAGAIN ", client.verified.status().message()));
   }

@@ -16,7 +16,7 @@
 
 namespace distdb {
 
-absl::StatusOr<Store> Backups::CopyWithTail() const {
+absl::StatusOr<Store> Backups::CopyWithTail(const Store& store) const {
   absl::StatusOr<Store> copy = StoreWithUnapplied(local_.replica());
   if (!copy.ok()) {
     return absl::Status(copy.status().code(),
@@ -25,9 +25,8 @@ absl::StatusOr<Store> Backups::CopyWithTail() const {
                                      "and pass --data_dir and --skip_damaged"));
   }
   if (copy->is_restoring()) return RestoreInProgress();
-  const AuthTable& checked = tail_.users() != nullptr
-                                 ? *tail_.users()
-                                 : local_.replica().store().auth();
+  const AuthTable& checked =
+      tail_.users() != nullptr ? *tail_.users() : store.auth();
   if (copy->auth() == checked) return copy;
   return absl::UnavailableError(
       "this node's log changes the users, which the node cannot confirm "
@@ -49,7 +48,8 @@ absl::Status Backups::MakeRoom() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
+absl::StatusOr<BackupPage> Backups::NextPage(const Store& store,
+                                             uint64_t session,
                                              BackupDetail detail,
                                              OnDamage on_damage) {
   if (!HasItsData(local_.replica())) {
@@ -62,14 +62,13 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
   const bool reads_copy =
       begins ? tail_.CountEntries() > 0
              : known != backups_.end() && known->second.copy != nullptr;
-  if (!reads_copy && local_.replica().store().is_restoring())
-    return RestoreInProgress();
+  if (!reads_copy && store.is_restoring()) return RestoreInProgress();
   if (begins) {
     if (absl::Status room = MakeRoom(); !room.ok()) return room;
     session = ++backup_number_;
     RunningBackup& added = backups_[session];
     if (const size_t entries = tail_.CountEntries(); entries > 0) {
-      absl::StatusOr<Store> copy = CopyWithTail();
+      absl::StatusOr<Store> copy = CopyWithTail(store);
       if (!copy.ok()) {
         backups_.erase(session);
         return copy.status();
@@ -85,11 +84,9 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
         local_.replica().ServesData())
       added.pages.emplace();
     added.session = std::make_unique<BackupSession>(
-        added.copy != nullptr ? added.copy.get() : &local_.replica().store(),
-        detail, on_damage);
+        added.copy != nullptr ? added.copy.get() : &store, detail, on_damage);
     narrator_.Info("backup", absl::StrCat("backup ", session, " has started"));
-    if (detail < BackupDetail::kUsers &&
-        !local_.replica().store().auth().empty())
+    if (detail < BackupDetail::kUsers && !store.auth().empty())
       narrator_.Error("backup",
                       "this backup lacks the users and roles, since the "
                       "client's release cannot read them; upgrade it");
@@ -138,10 +135,10 @@ absl::StatusOr<BackupPage> Backups::NextPage(uint64_t session,
                     .skipped = std::move(page->skipped)};
 }
 
-std::vector<Value> Backups::NextValues(uint64_t session) const {
+std::vector<Value> Backups::NextValues(const Store& store,
+                                       uint64_t session) const {
   if (session == 0) {
-    return BackupSession(&local_.replica().store(), BackupDetail::kKeys)
-        .NextValues();
+    return BackupSession(&store, BackupDetail::kKeys).NextValues();
   }
   const auto backup = backups_.find(session);
   if (backup == backups_.end()) return {};

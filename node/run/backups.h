@@ -49,10 +49,11 @@ class Backups {
   void set_stall_time(Duration time) { stall_time_ = time; }
 
   // See Backend::Backup.
-  absl::StatusOr<BackupPage> NextPage(uint64_t session, BackupDetail detail,
+  absl::StatusOr<BackupPage> NextPage(const Store& store, uint64_t session,
+                                      BackupDetail detail,
                                       OnDamage on_damage = OnDamage::kFail);
 
-  std::vector<Value> NextValues(uint64_t session) const;
+  std::vector<Value> NextValues(const Store& store, uint64_t session) const;
 
   std::string SignatureOf(uint64_t session) const {
     return signatures_.contains(session) ? signatures_.at(session) : "";
@@ -63,7 +64,7 @@ class Backups {
 
  private:
   // Fails unless the client was checked against the users of that copy.
-  absl::StatusOr<Store> CopyWithTail() const;
+  absl::StatusOr<Store> CopyWithTail(const Store& store) const;
   // For one more backup. If all slots are taken, it ends one whose client has stalled.
   absl::Status MakeRoom();
   // As entries of a page.

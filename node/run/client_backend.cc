@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "core/apply/authorize.h"
+#include "core/apply/operations.h"
 #include "core/config.h"
 #include "core/entry_format.h"
 #include "core/etcd/apply.h"
@@ -51,6 +52,7 @@ ClientBackend::ClientBackend(const Uses& uses)
       backups_(uses.backups),
       reporter_(uses.reporter),
       stats_(uses.stats),
+      status_(StatusSources()),
       admission_(CoreConfig(config_, /*digester=*/nullptr),
                  RequestMemory(config_)) {}
 
@@ -70,10 +72,10 @@ void ClientBackend::Submit(Request asked, flow::Sender sender) {
   Command& command = asked.command;
   if (absl::Status open = request_gate_.CheckAny(); !open.ok())
     return Refuse(client, request, std::move(open));
-  ToLogTime(ExpiriesAhead(), command);
+  ToLogTime(status_.ExpiriesAhead(), command);
   if (IsWrite(command)) {
     const bool restores = !service::Service::Owns(client) &&
-                          IsOfRestore(command, *store(), EntryFormat());
+                          IsOfRestore(command, store(), status_.Format());
     if (restores && !config_.has_request_timeout_ms())
       asked.timeout = kRestoreTimeout;
     if (absl::Status room = request_gate_.CheckWrite(asked, restores);
@@ -99,9 +101,9 @@ void ClientBackend::Submit(Request asked, flow::Sender sender) {
 
 void ClientBackend::AppendValuesOf(const Command& command,
                                    std::vector<Value>& values) const {
-  if (IsLoading() || !local_.driver().log().has_values()) return;
+  if (status_.IsLoading() || !local_.driver().log().has_values()) return;
   const auto append = [&](absl::string_view key) {
-    const EntryPtr entry = store()->Peek(key);
+    const EntryPtr entry = store().Peek(key);
     if (entry != nullptr && entry->value.is_stored())
       values.push_back(entry->value.stored());
   };
@@ -110,13 +112,12 @@ void ClientBackend::AppendValuesOf(const Command& command,
   } else if (const auto* const write = std::get_if<Transaction>(&command)) {
     for (const Operation& each : write->operations) {
       if (each.returns_old || each.kind == OperationKind::kGet ||
-          each.kind == OperationKind::kAppend ||
-          each.kind == OperationKind::kSetRange)
+          each.kind == OperationKind::kRename || ComputesValue(each.kind))
         append(each.key);
     }
   } else if (const List* const list = std::get_if<List>(&command)) {
     if (list->keys_only) return;
-    for (Value& value : store()->StoredValues(
+    for (Value& value : store().StoredValues(
              list->prefix, list->start,
              std::min<size_t>(list->limit, kListLimitMax), kListBytesMax))
       values.push_back(std::move(value));
@@ -142,7 +143,7 @@ bool ClientBackend::NeedsAuthBarrier(const Request& write) const {
     return true;
   if (!write.account.has_value()) return false;
   // An account must not push a write over the size limit. Encoding at most doubles its bytes.
-  return EntryFormat() < kEntryFormat4 ||
+  return status_.Format() < kEntryFormat4 ||
          2 * (kBatchHeaderBytes + BytesWritten(write.command)) +
                  EncodedBytes(*write.account) >
              local_.replica().config().payload_bytes_max;
@@ -152,7 +153,7 @@ void ClientBackend::PassHeld(Request write, const absl::Status& read) {
   if (!read.ok()) return RefuseHeld(write, read);
   const std::optional<Account> account = std::exchange(write.account, {});
   if (account.has_value() &&
-      !MayWrite(&*account, write.command, store()->auth()))
+      !MayWrite(&*account, write.command, store().auth()))
     return RefuseHeld(write, UsersHaveChanged());
   write_gate_.Add(std::move(write), loop_.now());
 }
@@ -264,7 +265,7 @@ etcd::UndoBytes ClientBackend::RoomForUndo(const etcd::Undo& undo,
   };
   return {.memory = capped(local_.memory().RoomBeforeRelief(
               static_cast<size_t>(added_history))),
-          .history = capped(store()->history()->RoomKeeping(undo.to))};
+          .history = capped(store().history()->RoomKeeping(undo.to))};
 }
 
 int64_t ClientBackend::QuotaLeft(const std::string& grant) const {
@@ -272,17 +273,17 @@ int64_t ClientBackend::QuotaLeft(const std::string& grant) const {
   if (grants == nullptr || !grants->contains(grant)) return INT64_MAX;
   const uint64_t quota = std::min<uint64_t>(grants->at(grant).quota, INT64_MAX);
   return static_cast<int64_t>(quota) -
-         static_cast<int64_t>(store()->BytesUsedBy(grant));
+         static_cast<int64_t>(store().BytesUsedBy(grant));
 }
 
-bool ClientBackend::MayTransact() const {
-  return (RowOf(static_cast<Mode>(config_.mode())).commands & kMayTransact) !=
-         0;
-}
-
-bool ClientBackend::MayKeepHistory() const {
-  if (IsLoading() || !MayTransact()) return false;
-  return HistoryIsSupported(local_.replica()) || AllKnowHistory();
+LiveStatus::Sources ClientBackend::StatusSources() const {
+  const ModeRow& mode = RowOf(static_cast<Mode>(config_.mode()));
+  return {
+      .has_log = (mode.commands & kMayTransact) != 0,
+      .replica =
+          [this] { return local_.is_starting() ? nullptr : &local_.replica(); },
+      .all_know_history = [this] { return AllKnowHistory(); },
+      .awaits_first_grant = [this] { return members_.AwaitsFirstGrant(); }};
 }
 
 bool ClientBackend::AllKnowHistory() const {
@@ -294,13 +295,9 @@ bool ClientBackend::AllKnowHistory() const {
 }
 
 Duration ClientBackend::ClockCorrection() const {
-  if (IsLoading()) return 0;
+  if (status_.IsLoading()) return 0;
   const Clocks& clocks = local_.replica().clocks();
   return clocks.Now() - clocks.Own();
-}
-
-size_t ClientBackend::KeyCount() const {
-  return IsLoading() ? 0 : local_.replica().store().CountKeys().all;
 }
 
 std::string ClientBackend::Info(const std::string& section) const {
@@ -311,7 +308,7 @@ std::string ClientBackend::Nodes() const { return NodesText(reporter_.View()); }
 
 NodeView ClientBackend::StatusView(bool shows_keys) const {
   NodeView view = reporter_.View();
-  if (shows_keys && !IsLoading() && ServesData())
+  if (shows_keys && !status_.IsLoading() && status_.ServesData())
     view.keys_damaged = local_.damaged_keys().text();
   return view;
 }

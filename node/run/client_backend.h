@@ -23,6 +23,7 @@
 #include "absl/status/statusor.h"
 #include "core/command.h"
 #include "core/flow/admission.h"
+#include "core/read/live_status.h"
 #include "core/service/messages.h"
 #include "core/store/arrivals.h"
 #include "core/store/store.h"
@@ -93,27 +94,24 @@ class ClientBackend final : public Backend {
     admission_.Abandon(client.value(), loop_.now() - waited);
   }
   bool IsBacklogged() const override { return admission_.IsHalfFull(); }
-  bool MayTransact() const override;
+  const ReplicaStatus& replica() const override { return status_; }
   uint64_t MemoryMax() const override { return config_.memory_max(); }
   Duration ClockCorrection() const override;
-  bool IsLoading() const override { return local_.is_starting(); }
-  bool IsRestoring() const override {
-    return !IsLoading() && store()->is_restoring();
-  }
-  size_t KeyCount() const override;
   std::string Info(const std::string& section) const override;
   std::string Nodes() const override;
   std::string Status(bool shows_keys) const override;
   std::string StatusJson(bool shows_keys) const override;
-  absl::StatusOr<BackupPage> Backup(uint64_t session,
+  absl::StatusOr<BackupPage> Backup(const StoreView& view, uint64_t session,
                                     BackupDetail detail) override {
-    return backups_.NextPage(session, detail);
+    return backups_.NextPage(*view, session, detail);
   }
-  absl::StatusOr<BackupPage> BeginBackupOfIntact(BackupDetail detail) override {
-    return backups_.NextPage(0, detail, OnDamage::kSkip);
+  absl::StatusOr<BackupPage> BeginBackupOfIntact(const StoreView& view,
+                                                 BackupDetail detail) override {
+    return backups_.NextPage(*view, 0, detail, OnDamage::kSkip);
   }
-  std::vector<Value> BackupValues(uint64_t session) const override {
-    return backups_.NextValues(session);
+  std::vector<Value> BackupValues(const StoreView& view,
+                                  uint64_t session) const override {
+    return backups_.NextValues(*view, session);
   }
   absl::StatusOr<std::string> ChangeMembers(
       const std::vector<std::string>& words) override {
@@ -122,11 +120,6 @@ class ClientBackend final : public Backend {
   std::string BackupSignature(uint64_t session) const override {
     return backups_.SignatureOf(session);
   }
-  bool ServesData() const override {
-    return IsLoading() || local_.replica().ServesData() ||
-           members_.AwaitsFirstGrant();
-  }
-  bool MayKeepHistory() const override;
   bool IsShortOfSpace() const override { return local_.memory().IsShort(); }
   bool PinHistory(Revision revision) override {
     return local_.memory().Pin(revision);
@@ -134,31 +127,18 @@ class ClientBackend final : public Backend {
   etcd::UndoBytes RoomForUndo(const etcd::Undo& undo,
                               int64_t added_history) const override;
   int64_t QuotaLeft(const std::string& grant) const override;
-  uint32_t EntryFormat() const override {
-    return local_.replica().EntryFormat();
-  }
   Arrivals* arrivals() override { return local_.arrivals(); }
-  const Store* store() const override { return &local_.replica().store(); }
-  bool IsApplying() const override {
-    return !IsLoading() && local_.replica().IsApplying();
-  }
   void AppendValuesOf(const Command& command,
                       std::vector<Value>& values) const override;
   bool Prefetch(absl::Span<const Value> values,
                 std::function<void()> done) override {
     return local_.prefetcher().Prefetch(values, std::move(done));
   }
-  int64_t LogTime() const override {
-    return IsLoading() ? 0 : local_.replica().LogTime() - ExpiriesAhead();
-  }
-  bool ExpiresByVotes() const override {
-    return !IsLoading() && local_.replica().HasProtocol2();
-  }
-  int64_t ExpiriesAhead() const override {
-    return IsLoading() ? 0 : local_.replica().ExpiriesAhead();
-  }
 
  private:
+  LiveStatus::Sources StatusSources() const;
+  // For admission, which may see a part of a write.
+  const Store& store() const { return local_.replica().store(); }
   NodeView StatusView(bool shows_keys) const;
   bool HasWritesUnderWay() const;
   void AdmitWrites();
@@ -182,6 +162,7 @@ class ClientBackend final : public Backend {
   Backups& backups_;
   const Reporter& reporter_;
   ClusterStats& stats_;
+  const LiveStatus status_;
   flow::Admission admission_;
   WriteGate write_gate_;
   std::vector<Reply> refused_;

@@ -21,7 +21,7 @@ TEST_F(ClientBackendTest, WritesOnlyBetweenLoadingAndDraining) {
   EXPECT_TRUE(Put("k").ok());
   request_gate_.BeginDrain(loop_->now());
   EXPECT_TRUE(absl::IsUnavailable(Put("late")));
-  EXPECT_EQ(backend_.KeyCount(), 1u);
+  EXPECT_EQ(backend_.replica().KeyCount(), 1u);
 }
 
 TEST_F(ClientBackendTest, ARevocationRefusesOnlyTheQueuedWritesOfItsUsers) {

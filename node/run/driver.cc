@@ -120,17 +120,10 @@ void Driver::AnswerWhoWaits() {
   AnswerAll();
 }
 
-uint64_t Driver::StoreBytes() const {
-  const Store& store = replica_->store();
-  return store.snapshot_bytes() +
-         (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
-}
-
 SegmentedLog::Room Driver::RoomForSnapshots() const {
-  const uint64_t by_log = replica_->SnapshotBytesMax();
   // With few values, the first refusal makes the replica write a snapshot if that frees space.
   // But in mode ordered that may first need a request through the log.
-  return {.snapshot_bytes = by_log == 0 ? 0 : std::max(by_log, StoreBytes()),
+  return {.snapshot_bytes = replica_->SnapshotBytesMax(),
           .give_up = replica_->IsMakingRoom(),
           .may_borrow = log_->HasManyValues() || disk_full_ ||
                         replica_->config().mode == Mode::kOrdered};
@@ -371,8 +364,6 @@ void Driver::NoteAnswer(const Reply& reply, Time now) {
 }
 
 void Driver::AnswerAll() {
-  for (; !withheld_.empty() && !replica_->IsApplying(); withheld_.pop_back())
-    replies_.push_front(std::move(withheld_.back()));
   if (replies_.empty()) return;
   const Time now = clock_().monotonic;
   // An answer may make its connection ask the next thing, which may be
@@ -380,10 +371,6 @@ void Driver::AnswerAll() {
   while (!replies_.empty()) {
     Reply reply = std::move(replies_.front());
     replies_.pop_front();
-    if (reply.status.ok() && replica_->IsApplying()) {
-      withheld_.push_back(std::move(reply));
-      continue;
-    }
     NoteAnswer(reply, now);
     host_->Answer(std::move(reply));
   }

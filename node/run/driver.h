@@ -17,9 +17,6 @@
 // been. Records for which nobody waits (Effects::patient) are written with the next
 // ones for which somebody does, or a moment later.
 //
-// What follows a successful reply may read the store. So those wait while a write is half applied
-// (Replica::IsApplying).
-//
 // Not thread-safe.
 
 #ifndef DISTDB_NODE_RUN_DRIVER_H_
@@ -134,8 +131,6 @@ class Driver {
   uint64_t BytesSinceSnapshot() const {
     return log_->position() - snapshot_position_;
   }
-  // About what the store takes in a snapshot.
-  uint64_t StoreBytes() const;
   // The node will start over without its log, as after Effects::differs.
   void AbandonLog(const std::string& why) {
     disk_status_.Update(absl::AbortedError(why));
@@ -243,7 +238,6 @@ class Driver {
   bool has_snapshot_pending_ = false;
   HeldBack<Envelope> held_;
   std::deque<Reply> replies_;
-  std::deque<Reply> withheld_;
   std::deque<Load> loads_;
   Cache cleaned_values_ = Cache::kUnknown;
   // Since when the writes are waited for that the replica has.

@@ -96,9 +96,10 @@ absl::Status HttpPort::Open(const ClientTls& tls, UniqueFd inherited) {
   history_ = std::make_unique<History>(&loop_, [this] {
     uint64_t requests = 0;
     for (const auto& [method, count] : etcd_->Requests()) requests += count;
-    return History::SampleOf(
-        backend_.IsLoading() ? DriverStats() : local_.driver().stats(),
-        redis_.Stats().commands, requests);
+    return History::SampleOf(backend_.replica().IsLoading()
+                                 ? DriverStats()
+                                 : local_.driver().stats(),
+                             redis_.Stats().commands, requests);
   });
   const HttpServer::Handler pages =
       std::bind_front(&HttpPort::AnswerPage, this);
@@ -159,14 +160,15 @@ void HttpPort::Reclaim() {
 }
 
 bool HttpPort::DoResponsesFillMemory() const {
-  if (backend_.IsLoading() || UnsentBytes() <= UnsentBytesMax()) return false;
+  if (backend_.replica().IsLoading() || UnsentBytes() <= UnsentBytesMax())
+    return false;
   const size_t used = local_.memory().used();
   const size_t scarce = backend_.MemoryMax() / 100 * kMemoryScarcePercent;
   return used >= scarce && used < scarce + UnsentBytes();
 }
 
 size_t HttpPort::BytesToReclaim() const {
-  if (backend_.IsLoading()) return 0;
+  if (backend_.replica().IsLoading()) return 0;
   const size_t percent = backend_.MemoryMax() / 100;
   // With a margin, so that the others can work until the next call.
   const auto excess = [percent](size_t bytes, size_t limit) {
@@ -208,11 +210,7 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
     const auto leads = local_.replica().replicator().Leads();
     return leads.has_value() ? leads->term : 0;
   };
-  etcd.first_format = config_.first_entry_format();
-  etcd.format = [this] { return local_.replica().EntryFormat(); };
   etcd.has_leader = [this] { return backend_.CanMakeProgress(); };
-  etcd.has_data = [this] { return HasItsData(local_.replica()); };
-  etcd.has_grants = [this] { return local_.replica().grants() != nullptr; };
   etcd.has_room = [this] { return UnsentBytes() <= UnsentBytesMax(); };
   etcd.may_buffer = [this](size_t bytes, bool only_spare) {
     const uint64_t percent = only_spare ? kSparePercent : kBufferedPercent;
@@ -240,8 +238,9 @@ EtcdStatus HttpPort::StatusForEtcd() const {
     status.full_member = full->value() + 1;
   const std::optional<NodeSet> trusted = TrustedByClients(local_);
   // An endpoint may not have its grant yet.
-  const bool is_endpoint = !config_.application().empty() ||
-                           (trusted.has_value() && backend_.ServesData());
+  const bool is_endpoint =
+      !config_.application().empty() ||
+      (trusted.has_value() && backend_.replica().ServesData());
   for (const MemberView& member : view.members) {
     if (is_endpoint) {
       // Clients that sync their endpoints move to whatever is listed here, but for learners.

@@ -79,7 +79,10 @@ class HttpPort {
            !etcd_json_http2_->HasRetries();
   }
 
-  void Flush() { http_->Flush(); }
+  void Flush() {
+    etcd_->service().gate().Poll();
+    http_->Flush();
+  }
   void SetTls(const ClientTls& tls) { http_->SetTls(tls); }
   void NotePeerUrl(NodeId peer, const std::string& url) {
     urls_.Hear(peer, url, loop_.now());

@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "core/check.h"
@@ -97,6 +98,11 @@ class LocalReplica {
   }
   // Once in each iteration, before the driver's FinishTurn.
   void Turn();
+  // Whether the disk has become short of space since the last call. Peers must hear that at once,
+  // or their writes would use up the reserve.
+  bool TakeDiskAlarm() {
+    return !std::exchange(was_short_, disk().is_short()) && was_short_;
+  }
   // For DriverHost::StartSync.
   void StartSync();
   // Waits for a sync that is running. None may be started afterwards.
@@ -139,6 +145,7 @@ class LocalReplica {
   std::unique_ptr<MemoryCare> memory_;
   std::unique_ptr<ValuePrefetcher> prefetcher_;
   bool has_logged_read_error_ = false;
+  bool was_short_ = false;
   Time check_hazards_at_;
   std::array<Time, 3> log_hazard_at_;  // As in Hazards::All.
 };

@@ -160,7 +160,7 @@ absl::Status Node::Start(ClientListeners inherited) {
     peers_.quorum().RefuseNothingBefore(
         EventLoop::ReadClock() + local_.replica().config().request_timeout);
   if (http_ != nullptr) http_->LogAddress();
-  if (backend_.MayTransact()) {
+  if (backend_.replica().HasLog()) {
     probe_ = std::make_unique<ReadProbe>(loop_.get(), &users_);
     reporter_.SetProbe(probe_.get());
   }
@@ -200,7 +200,7 @@ UserDirectory::Options Node::UserOptions() {
   };
   // Whatever the entry format: the node may have missed the upgrade, too.
   users.may_lag = [this] {
-    return backend_.MayTransact() &&
+    return backend_.replica().HasLog() &&
            (local_.is_starting() || local_.replica().grants() == nullptr);
   };
   users.has_quorum = [this] {
@@ -337,13 +337,11 @@ absl::Status Node::Run() {
     if (options_.each_turn != nullptr)
       options_.each_turn(local_.replica(), peers_.links());
     status = local_.driver().FinishTurn();
+    if (local_.TakeDiskAlarm()) peers_.links().TellVitals();
     TellLeader();
     FollowMembers();
     AnswerRefused();
-    if (HasKeyEvents() &&
-        !key_events_.TellBacklog(local_.replica().store(),
-                                 std::bind_front(&Node::PublishKeyEvent, this)))
-      clients_->DisconnectSubscribers();
+    if (HasKeyEvents()) SendKeyEvents();
     peers_.Flush(EventLoop::ReadClock(),
                  /*is_last=*/request_gate_.drains_since().has_value());
     clients_->Flush();
@@ -644,7 +642,7 @@ void Node::OnDelivered(const Delivery& delivery) {
   narrator_.Delivered(delivery);
   const bool has_subscribers = clients_ != nullptr &&
                                clients_->HasSubscribers() &&
-                               !backend_.IsRestoring();
+                               !backend_.replica().IsRestoring();
   const bool has_watches = etcd_ != nullptr && etcd_->service().NeedsKeys();
   std::vector<std::string> keys;
   if (has_subscribers || has_watches) {
@@ -668,18 +666,26 @@ void Node::OnApplied() {
 }
 
 void Node::PublishKeyEvent(absl::string_view key, KeyEvent event) {
-  if (clients_ != nullptr && !backend_.IsRestoring())
+  if (clients_ != nullptr && !backend_.replica().IsRestoring())
     clients_->Publish(key, event);
 }
 
 bool Node::HasKeyEvents() const {
-  return key_events_.HasBacklog() && !local_.replica().IsApplying();
+  return key_events_.HasBacklog() && clients_->gate().IsOpen(kOnceLoaded);
+}
+
+void Node::SendKeyEvents() {
+  clients_->gate().TryRead(kOnceLoaded, [this](const StoreView& view) {
+    if (!key_events_.TellBacklog(*view,
+                                 std::bind_front(&Node::PublishKeyEvent, this)))
+      clients_->DisconnectSubscribers();
+  });
 }
 
 void Node::OnExpired(const std::vector<std::string>& keys) {
   if (etcd_ != nullptr) etcd_->service().OnExpired(keys);
   if (clients_ == nullptr || !clients_->HasSubscribers() ||
-      backend_.IsRestoring())
+      backend_.replica().IsRestoring())
     return;
   for (const std::string& key : keys) {
     clients_->Publish(key, KeyEvent::kExpired);
@@ -741,7 +747,7 @@ void Node::Answer(Reply reply) {
         "this endpoint's grant is not committed yet, so the request was not "
         "applied; try again");
   }
-  ToWallTime(backend_.ExpiriesAhead(), reply);
+  ToWallTime(backend_.replica().ExpiriesAhead(), reply);
   if (reply.client == UserDirectory::kClient) return users_.OnReply(reply);
   if (service::Service::Owns(reply.client))
     return etcd_->service().OnReply(std::move(reply));
@@ -751,7 +757,7 @@ void Node::Answer(Reply reply) {
 void Node::FollowMembers() {
   members_.Observe();
   RefreshUsers();
-  if ((!backend_.ServesData() || backend_.IsRestoring()) &&
+  if ((!backend_.replica().ServesData() || backend_.replica().IsRestoring()) &&
       clients_->HasSubscribers())
     clients_->DisconnectSubscribers();
   if (!members_.tracker().is_leaving() || std::exchange(has_left_, true)) {

@@ -125,6 +125,7 @@ class Node : private PeerObserver, private DriverHost {
   void PublishKeyEvent(absl::string_view key, KeyEvent event);
   // Whether notifications of a large write can be sent now.
   bool HasKeyEvents() const;
+  void SendKeyEvents();
 
   // PeerObserver.
   void OnPeerUp(NodeId peer) override;

@@ -82,7 +82,7 @@ void UserDirectory::SendReads() {
   for (const auto& [timeout, id] : std::exchange(unsent_, {})) {
     options_.submit({.client = kClient,
                      .request = id,
-                     .command = Get(),
+                     .command = Get{.keys_only = true},
                      .timeout = timeout});
   }
 }

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/replica/health.h"
 #include "sim/choice/mix.h"
 #include "sim/world/value_damage.h"
 
@@ -29,7 +28,9 @@ EtcdEndpoint::EtcdEndpoint(RunState* run, const Replica* replica,
                            Time peers_known_at)
     : run_(*run),
       replica_(*replica),
-      peers_known_at_(peers_known_at),
+      status_(
+          {.replica = [replica] { return replica; },
+           .all_know_history = [=] { return run->now() >= peers_known_at; }}),
       service_({.progress_interval = 2 * kSecond,
                 .slice_bytes = SliceBytes(run->plan)},
                this) {
@@ -59,8 +60,10 @@ void EtcdEndpoint::Close(const EtcdStream& stream) {
 }
 
 void EtcdEndpoint::Schedule() {
-  const Time due =
-      inbox_.empty() ? std::max(Now(), service_.NextDeadline()) : Now();
+  const Time deadline =
+      std::min(service_.NextDeadline(),
+               fetches_.empty() ? kNever : fetches_.begin()->first);
+  const Time due = inbox_.empty() ? std::max(Now(), deadline) : Now();
   if (due >= turn_at_) return;
   turn_at_ = due;
   run_.agenda.Push(due, Agenda::Kind::kEtcdService, replica_.config().self);
@@ -71,6 +74,8 @@ std::vector<Request> EtcdEndpoint::Turn() {
   turn_at_ = kNever;
   const ValueDamage::Scope damage(run_, replica_);
   for (const auto& deliver : std::exchange(inbox_, {})) deliver();
+  while (!fetches_.empty() && fetches_.begin()->first <= Now())
+    service_.gate().OnFetched(fetches_.extract(fetches_.begin()).mapped());
   service_.Tick();
   std::vector<Request> commands = service_.TakeCommands();
   Schedule();
@@ -82,6 +87,7 @@ void EtcdEndpoint::OnStep(const Effects& effects) {
   if (effects.restored.has_value()) service_.OnStateTransfer();
   for (const Delivery& delivery : effects.delivered)
     service_.OnDelivered(delivery, {});
+  service_.gate().Poll();
   Schedule();
 }
 
@@ -102,16 +108,11 @@ uint64_t EtcdEndpoint::Random() {
   return mixer.Low();
 }
 
-bool EtcdEndpoint::MayKeepHistory() const {
-  return HistoryIsSupported(replica_) || Now() >= peers_known_at_;
-}
-
 bool EtcdEndpoint::LeadsWithOverdueLease() const {
   return replica_.replicator().Leads()->leader == replica_.config().self &&
-         HasHistory() && store().leases()->next_end() <= LogTime();
+         HasHistory() &&
+         replica_.store().leases()->next_end() <= replica_.LogTime();
 }
-
-bool EtcdEndpoint::HasData() const { return HasItsData(replica_); }
 
 bool EtcdEndpoint::HasLeader() const {
   const std::optional<Leadership> known = replica_.replicator().Leads();
@@ -172,13 +173,9 @@ bool EtcdEndpoint::Prefetch(service::StreamId id,
   const auto is_cold = [](const Value& value) { return value.crc() % 4 == 0; };
   if (found == streams_.end() || std::ranges::none_of(values, is_cold))
     return false;
-  found->second->prefetches_until = Now() + kMillisecond;
+  fetches_.emplace(Now() + kMillisecond, id);
+  ++found->second->cold_reads;
   return true;
-}
-
-bool EtcdEndpoint::IsPrefetching(service::StreamId id) const {
-  const auto found = streams_.find(id);
-  return found != streams_.end() && Now() < found->second->prefetches_until;
 }
 
 size_t EtcdEndpoint::Unread(service::StreamId id) const {

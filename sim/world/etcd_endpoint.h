@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/read/live_status.h"
 #include "core/replica.h"
 #include "core/service/host.h"
 #include "core/service/service.h"
@@ -28,9 +29,9 @@ struct EtcdStream {
   // What has come in parts so far, and when the last one will have left the node.
   std::vector<etcd::RangeAnswer> ranges;
   Time busy_until;
+  int64_t cold_reads = 0;  // Each takes a millisecond.
   // The events of an incomplete response. Fragments are joined, too, as by etcd's client.
   std::vector<service::WatchEvent> held;
-  Time prefetches_until;
   Duration part_time = kMillisecond;  // What the client takes to read one.
   bool has_history = false;           // At the node, as of the last response.
   absl::Status error;                 // Cancelled: the node has crashed.
@@ -61,8 +62,8 @@ class EtcdEndpoint final : private service::Host {
   // Whether its turn waits behind the node's other events.
   bool IsOverloaded() const { return turn_at_ < Now(); }
   bool AwaitsRepair() const { return replica_.AwaitsRepair(); }
-  bool HasHistory() const { return store().history() != nullptr; }
-  bool HasGrants() const override { return replica_.grants() != nullptr; }
+  bool HasHistory() const { return status_.HasHistory(); }
+  bool HasGrants() const { return status_.HasGrants(); }
   bool LeadsWithOverdueLease() const;
   Revision revision() const { return service_.revision(); }
 
@@ -74,33 +75,23 @@ class EtcdEndpoint final : private service::Host {
   // service::Host.
   Time Now() const override { return run_.now(); }
   uint64_t Random() override;
-  bool IsApplying() const override { return replica_.IsApplying(); }
-  const Store& store() const override { return replica_.store(); }
-  int64_t LogTime() const override { return replica_.LogTime(); }
-  bool HasLog() const override { return true; }
-  bool MayKeepHistory() const override;
-  uint32_t FirstFormat() const override {
-    return replica_.config().entry_format;
-  }
-  uint32_t Format() const override { return replica_.EntryFormat(); }
-  bool HasData() const override;
-  bool ServesData() const override { return replica_.ServesData(); }
+  const ReplicaStatus& status() const override { return status_; }
   bool HasLeader() const override;
   void Respond(service::StreamId id, service::Response response) override;
   void Fail(service::StreamId id, absl::Status status) override;
   size_t Unread(service::StreamId id) const override;
   bool Prefetch(service::StreamId id, absl::Span<const Value> values) override;
-  bool IsPrefetching(service::StreamId id) const override;
   bool HasRoom() const override { return true; }
 
   RunState& run_;
   const Replica& replica_;
-  const Time peers_known_at_;
+  const LiveStatus status_;
   uint64_t draws_ = 0;
   Time turn_at_ = kNever;
   Time slow_read_until_;
   std::vector<std::function<void()>> inbox_;
   std::map<service::StreamId, std::shared_ptr<EtcdStream>> streams_;
+  std::multimap<Time, service::StreamId> fetches_;  // By when they end.
   service::Service service_;
 };
 

@@ -145,12 +145,4 @@ std::string Denial(const User* user, const CommandArguments& arguments) {
                       absl::StrJoin(user->keys, ", "), ", and only by name");
 }
 
-bool IsAboutKeys(const CommandArguments& arguments) {
-  const std::string name = absl::AsciiStrToLower(arguments[0]);
-  const CommandEntry* const command = FindCommand(name);
-  if (command == nullptr || name == "distdb.members") return false;
-  return name.starts_with("eval") ||
-         (RightsFor(*command, arguments) & (kRightToRead | kRightToWrite)) != 0;
-}
-
 }  // namespace distdb

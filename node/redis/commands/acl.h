@@ -19,9 +19,6 @@ std::string Denial(const User* user, const CommandArguments& arguments);
 // Whether a client that subscribes is told of a change of this key.
 bool MayHearOf(const User& user, absl::string_view key);
 
-// Whether a node without a grant refuses the command. Operators keep theirs, and backups.
-bool IsAboutKeys(const CommandArguments& arguments);
-
 }  // namespace distdb
 
 #endif  // DISTDB_NODE_REDIS_COMMANDS_ACL_H_

@@ -110,10 +110,13 @@ TaskPtr ParseConfig(CommandArguments& arguments,
 TaskPtr ParseDbSize(CommandArguments& /*arguments*/,
                     const CommandContext& context) {
   Backend* const backend = context.backend;
-  return MakeStoreLookup(backend, [backend](std::string& reply) {
-    if (backend->IsRestoring()) return AppendStatus(RestoreInProgress(), reply);
-    AppendInteger(static_cast<int64_t>(backend->KeyCount()), reply);
-  });
+  return MakeStoreLookup(
+      {.freshness = ReadNeeds::Freshness::kLocal,
+       .allowed = {.no_grant = true}},
+      [backend](const StoreView&, std::string& reply) {
+        AppendInteger(static_cast<int64_t>(backend->replica().KeyCount()),
+                      reply);
+      });
 }
 
 TaskPtr ParseInfo(CommandArguments& arguments, const CommandContext& context) {
@@ -209,20 +212,25 @@ TaskPtr ParseBackup(CommandArguments& arguments,
       (session != 0 || !absl::EqualsIgnoreCase(arguments[3], "skipdamaged")))
     return MakeSyntaxError();
   if (absl::EqualsIgnoreCase(arguments.back(), "signature")) {
-    return MakeLookup([backend = context.backend, session](std::string& reply) {
-      AppendBulk(backend->BackupSignature(session), reply);
-    });
+    // It needs no view, but must not overtake the last page.
+    return MakeStoreLookup({.freshness = ReadNeeds::Freshness::kLocal,
+                            .allowed = kOfBackup.allowed},
+                           [backend = context.backend, session](
+                               const StoreView&, std::string& reply) {
+                             AppendBulk(backend->BackupSignature(session),
+                                        reply);
+                           });
   }
   const std::optional<BackupDetail> detail =
       arguments.size() >= 3 ? ReadBackupDetail(arguments[2])
                             : BackupDetail::kKeys;
   if (!detail.has_value()) return MakeSyntaxError();
   Backend* const backend = context.backend;
-  const auto render = [backend, session, skips,
-                       level = *detail](std::string& reply) {
+  const auto render = [backend, session, skips, level = *detail](
+                          const StoreView& view, std::string& reply) {
     const absl::StatusOr<BackupPage> page =
-        skips ? backend->BeginBackupOfIntact(level)
-              : backend->Backup(session, level);
+        skips ? backend->BeginBackupOfIntact(view, level)
+              : backend->Backup(view, session, level);
     if (!page.ok()) {
       return AppendError(absl::StrCat("ERR ", page.status().message()), reply);
     }
@@ -234,8 +242,13 @@ TaskPtr ParseBackup(CommandArguments& arguments,
     AppendInteger(static_cast<int64_t>(page->node.value()) + 1, reply);
     for (const std::string& key : page->skipped) AppendBulk(key, reply);
   };
-  return MakeStoreLookup(backend, render,
-                         [=] { return backend->BackupValues(session); });
+  const auto values = [=](const StoreView& view) {
+    return backend->BackupValues(view, session);
+  };
+  return MakeStoreLookup({.freshness = ReadNeeds::Freshness::kLocal,
+                          .allowed = kOfBackup.allowed,
+                          .values = values},
+                         render);
 }
 
 TaskPtr ParseStatus(CommandArguments& arguments,
@@ -252,15 +265,15 @@ TaskPtr ParseStatus(CommandArguments& arguments,
   });
 }
 
-UserCheck UserCheckOf(const CommandArguments& arguments) {
-  if (arguments.size() == 1) return UserCheck::kNone;
-  if (absl::EqualsIgnoreCase(arguments[0], "distdb.members"))
-    return UserCheck::kForReconfiguration;
+CommandNeeds NeedsOfBackup(const CommandArguments& arguments) {
   uint64_t session = 0;
-  const bool starts_backup =
-      absl::EqualsIgnoreCase(arguments[0], "distdb.backup") &&
-      ReadBackupSession(arguments, session) && session == 0;
-  return starts_backup ? UserCheck::kForBackup : UserCheck::kNone;
+  const bool begins = arguments.size() > 1 &&
+                      ReadBackupSession(arguments, session) && session == 0;
+  return begins ? kOfBackup : kOfLoadedNode;
+}
+
+CommandNeeds NeedsOfMembers(const CommandArguments& arguments) {
+  return arguments.size() > 1 ? kOfReconfiguration : kOfLoadedNode;
 }
 
 }  // namespace distdb

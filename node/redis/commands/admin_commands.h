@@ -6,8 +6,7 @@
 #ifndef DISTDB_NODE_REDIS_COMMANDS_ADMIN_COMMANDS_H_
 #define DISTDB_NODE_REDIS_COMMANDS_ADMIN_COMMANDS_H_
 
-#include <cstdint>
-
+#include "node/api/command_needs.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/task.h"
 
@@ -27,11 +26,9 @@ TaskPtr ParseMembers(CommandArguments& arguments,
 TaskPtr ParseBackup(CommandArguments& arguments, const CommandContext& context);
 TaskPtr ParseStatus(CommandArguments& arguments, const CommandContext& context);
 
-// Some commands need permissions, but never wait for the replica. So a node must first catch up
-// with the changes of the users (UserSource::MustConfirm). In ascending order of strictness.
-enum class UserCheck : uint8_t { kNone, kForBackup, kForReconfiguration };
-// Takes any request.
-UserCheck UserCheckOf(const CommandArguments& arguments);
+// These take any number of arguments.
+CommandNeeds NeedsOfBackup(const CommandArguments& arguments);
+CommandNeeds NeedsOfMembers(const CommandArguments& arguments);
 
 }  // namespace distdb
 

@@ -17,6 +17,7 @@ namespace distdb {
 
 class ClientList;
 class CommandStats;
+class ReadGate;
 class ScriptRunner;
 class SignInPace;
 class SlowLog;
@@ -27,6 +28,7 @@ struct User;
 // Not owned; outlives the tasks.
 struct CommandContext {
   Backend* backend = nullptr;
+  ReadGate* gate = nullptr;
   ScanCursors* cursors = nullptr;
   // Null or empty: whoever connects may do everything.
   const Users* users = nullptr;
@@ -44,7 +46,7 @@ struct CommandContext {
   ScriptRunner* scripts = nullptr;
   // Where the client counts among those of one address (network.h); null: nowhere.
   const std::string* network = nullptr;
-  // Whether commands may read and write in one step (Backend::MayTransact).
+  // Whether commands may read and write in one step (ReplicaStatus::HasLog).
   bool transacts = false;
   size_t value_bytes_max = kValueBytesMax;
   ClientId client;

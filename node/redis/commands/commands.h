@@ -14,6 +14,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "node/api/command_needs.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/task.h"
 
@@ -54,6 +55,25 @@ class Parser {
   OfContext* of_context_ = nullptr;
 };
 
+// The needs of most commands do not depend on their arguments.
+class NeedsRule {
+ public:
+  using OfArguments = CommandNeeds(const CommandArguments& arguments);
+
+  constexpr NeedsRule() = default;
+  constexpr NeedsRule(CommandNeeds fixed)
+      : fixed_(fixed) {}  // NOLINT: for tables.
+  constexpr NeedsRule(OfArguments* rule) : rule_(rule) {}  // NOLINT
+
+  CommandNeeds operator()(const CommandArguments& arguments) const {
+    return rule_ == nullptr ? fixed_ : rule_(arguments);
+  }
+
+ private:
+  CommandNeeds fixed_;
+  OfArguments* rule_ = nullptr;
+};
+
 struct CommandEntry {
   // In lower case.
   absl::string_view name;
@@ -65,6 +85,7 @@ struct CommandEntry {
   KeyPlaces keys;
   // Null: the connection carries it out itself (connection_commands.h).
   Parser parse = nullptr;
+  NeedsRule needs = {};
   // It is only in modes with transactions.
   bool transacts = false;
 
@@ -81,6 +102,8 @@ std::vector<absl::string_view> KeysOf(const CommandEntry& command,
 absl::Span<const CommandEntry> Commands();
 // Null where there is none. `name` in lower case.
 const CommandEntry* FindCommand(absl::string_view name);
+// Takes any request.
+CommandNeeds NeedsOf(const CommandArguments& arguments);
 
 // What is not in this mode is refused, with what to do instead (refusals.h).
 // Requires at least one argument, the command's name, and none that the

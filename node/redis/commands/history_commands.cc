@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "core/command.h"
+#include "core/entry_format.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/request.h"
 #include "core/fields.h"
@@ -44,16 +45,12 @@ void TellRefusal(absl::Span<const Result> results, Protocol /*protocol*/,
   AppendError(absl::StrCat("ERR ", refusal->why), reply);
 }
 
-std::string RetentionText(const Store& store) {
-  const KeyHistory none;
-  const KeyHistory& history =
-      store.history() == nullptr ? none : *store.history();
+std::string RetentionText(const ReplicaStatus::HistoryCounts& history) {
   return absl::StrCat(
-      "history_bytes: ", history.bytes(), "\nmax_bytes: ", history.BytesMax(),
-      "\nfollows_memory: ", history.retention().follows_memory ? "yes" : "no",
-      "\nmax_age_seconds: ", history.retention().seconds,
-      "\noldest_revision: ", history.compacted(),
-      "\nrevision: ", history.now());
+      "history_bytes: ", history.bytes, "\nmax_bytes: ", history.bytes_max,
+      "\nfollows_memory: ", history.retention.follows_memory ? "yes" : "no",
+      "\nmax_age_seconds: ", history.retention.seconds,
+      "\noldest_revision: ", history.compacted, "\nrevision: ", history.now);
 }
 
 // From 1 on.
@@ -134,7 +131,7 @@ TaskPtr ParseStep(const CommandArguments& arguments,
   const auto* const name =
       std::ranges::find(kNames, absl::AsciiStrToLower(arguments[1]));
   if (name == std::end(kNames)) return nullptr;
-  if (context.backend->EntryFormat() < kEntryFormat4)
+  if (context.backend->replica().Format() < kEntryFormat4)
     return MakeError(
         "ERR this needs entry format 4; run `distdb upgrade` first");
   etcd::RestoreStep step{.kind = static_cast<Kind>(name - kNames)};
@@ -165,10 +162,11 @@ bool IsStep(const CommandArguments& arguments, absl::string_view name) {
 
 }  // namespace
 
-bool RepeatsFinish(const CommandArguments& arguments, const Store* store) {
-  return store != nullptr && arguments.size() > kFirst &&
-         IsStep(arguments, "finish") && !store->is_restoring() &&
-         ReadPositive(arguments[kFirst]) == store->restore_state().id;
+bool RepeatsFinish(const CommandArguments& arguments,
+                   const ReplicaStatus& replica) {
+  return arguments.size() > kFirst && IsStep(arguments, "finish") &&
+         !replica.IsRestoring() &&
+         ReadPositive(arguments[kFirst]) == replica.restore_id();
 }
 
 bool StandsAlone(const CommandArguments& arguments) {
@@ -196,7 +194,7 @@ bool IsHalfRestored(const Store& store, uint32_t format) {
 
 TaskPtr ParseRestore(CommandArguments& arguments,
                      const CommandContext& context) {
-  if (!context.backend->MayKeepHistory()) {
+  if (!context.backend->replica().MayKeepHistory()) {
     return MakeError(
         "ERR this cluster has no revisions yet: all members must have been up "
         "with a release that supports them");
@@ -205,7 +203,7 @@ TaskPtr ParseRestore(CommandArguments& arguments,
   if (arguments.size() == kFirst) return MakeSyntaxError();
   const bool imports = absl::EqualsIgnoreCase(arguments[1], "import");
   if (imports || absl::EqualsIgnoreCase(arguments[1], "auth")) {
-    if (context.backend->EntryFormat() < kEntryFormat2)
+    if (context.backend->replica().Format() < kEntryFormat2)
       return MakeError(
           "ERR this needs entry format 2; run `distdb upgrade` first");
     return imports ? ParseImport(arguments, context)
@@ -233,18 +231,18 @@ TaskPtr ParseRestore(CommandArguments& arguments,
 
 TaskPtr ParseRetention(CommandArguments& arguments,
                        const CommandContext& context) {
-  if (context.backend->EntryFormat() < kEntryFormat2)
+  if (context.backend->replica().Format() < kEntryFormat2)
     return MakeError(
         "ERR this cluster keeps a fixed 512 MiB of history; run `distdb "
         "upgrade` first");
   if (arguments.size() == 1) {
     return MakeLookup([backend = context.backend](std::string& reply) {
-      AppendBulk(RetentionText(*backend->store()), reply);
+      AppendBulk(RetentionText(backend->replica().CountHistory()), reply);
     });
   }
   if (arguments.size() % 2 == 0) return MakeSyntaxError();
   // A write would begin it, which costs a cluster that has only Redis clients.
-  if (context.backend->store()->history() == nullptr)
+  if (!context.backend->replica().HasHistory())
     return MakeError(
         "ERR there is no history yet; it begins with the first etcd request, "
         "such as `etcdctl get x`");

@@ -37,7 +37,8 @@ bool IsHalfRestored(const Store& store, uint32_t format);
 
 // Whether the command repeats the FINISH of the store's last restore. That step may have locked its
 // client out, so the answer needs no authentication, only the secret id.
-bool RepeatsFinish(const CommandArguments& arguments, const Store* store);
+bool RepeatsFinish(const CommandArguments& arguments,
+                   const ReplicaStatus& replica);
 // Whether it is BEGIN, FINISH or ABANDON, which cannot be part of a transaction.
 bool StandsAlone(const CommandArguments& arguments);
 

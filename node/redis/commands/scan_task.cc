@@ -28,7 +28,7 @@ class ScanTask : public Task {
         backend_(backend) {}
 
   void Start(std::vector<PartRequest>& requests) override {
-    interval_ = ScanCursors::Interval(backend_->KeyCount());
+    interval_ = ScanCursors::Interval(backend_->replica().KeyCount());
     if (scan_.cursor == 0) return RequestKeys("", requests);
     GoToCursor(requests);
   }

@@ -19,7 +19,6 @@
 #include "core/store/glob.h"
 #include "core/store/restore_state.h"
 #include "net/resp/reply_writer.h"
-#include "node/api/backend.h"
 #include "node/api/token.h"
 
 namespace distdb {
@@ -61,38 +60,29 @@ class Lookup : public Task {
   std::function<void(std::string& reply)> compute_;
 };
 
-class StoreLookup : public Task {
+class StoreLookup : public Task, private StoreReader {
  public:
-  StoreLookup(const Backend* backend,
-              std::function<void(std::string& reply)> compute,
-              std::function<std::vector<Value>()> needs)
+  StoreLookup(ReadNeeds needs, ComputeFromStore compute)
       : Task(Access::kRead),
-        backend_(*backend),
-        compute_(std::move(compute)),
-        needs_(std::move(needs)) {}
+        needs_(std::move(needs)),
+        compute_(std::move(compute)) {}
   void Start(std::vector<PartRequest>& requests) override {
-    std::vector<Value> values;
-    if (needs_ != nullptr) values = needs_();
-    if (values.empty() && !backend_.IsApplying())
-      return HandleReply(0, Reply(), requests);
-    // Only the time of its reply matters.
-    requests.push_back({.command = Get{.stale = true, .keys_only = true},
-                        .prefetched = std::move(values)});
+    requests.push_back({.reader = this});
   }
   void HandleReply(uint32_t /*part*/, Reply from,
                    std::vector<PartRequest>& /*requests*/) override {
-    if (backend_.IsApplying()) {
-      AppendStatus(from.status, reply());
-    } else {
-      compute_(reply());
-    }
+    reply() = std::move(computed_);
+    if (!from.status.ok()) AppendStatus(from.status, reply());
     Finish();
   }
 
  private:
-  const Backend& backend_;
-  std::function<void(std::string& reply)> compute_;
-  std::function<std::vector<Value>()> needs_;
+  ReadNeeds Needs() const override { return needs_; }
+  void Read(const StoreView& view) override { compute_(view, computed_); }
+
+  ReadNeeds needs_;
+  ComputeFromStore compute_;
+  std::string computed_;
 };
 
 // One command, one reply.
@@ -280,11 +270,8 @@ TaskPtr MakeLookup(std::function<void(std::string& reply)> compute) {
   return std::make_unique<Lookup>(std::move(compute));
 }
 
-TaskPtr MakeStoreLookup(const Backend* backend,
-                        std::function<void(std::string& reply)> compute,
-                        std::function<std::vector<Value>()> needs) {
-  return std::make_unique<StoreLookup>(backend, std::move(compute),
-                                       std::move(needs));
+TaskPtr MakeStoreLookup(ReadNeeds needs, ComputeFromStore compute) {
+  return std::make_unique<StoreLookup>(std::move(needs), std::move(compute));
 }
 
 TaskPtr MakeWrite(Write write, WriteReply form) {

@@ -25,14 +25,21 @@
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
-#include "core/value.h"
+#include "core/read/read_gate.h"
 #include "net/resp/reply_writer.h"
 #include "node/redis/commands/request_note.h"
 
 namespace distdb {
 
-class Backend;
 class ScriptJob;
+
+// The part of a task that reads the store itself, through the ReadGate.
+class StoreReader {
+ public:
+  virtual ~StoreReader() = default;
+  virtual ReadNeeds Needs() const { return {}; }
+  virtual void Read(const StoreView& view) = 0;
+};
 
 // A command for the replica. `part` comes back with its reply.
 struct PartRequest {
@@ -40,8 +47,8 @@ struct PartRequest {
   Command command;
   // Where there is one, it is done in place of a command (node/redis/script/runner.h).
   std::shared_ptr<ScriptJob> job = nullptr;
-  // These are fetched from the disk first, as are those that the command reads.
-  std::vector<Value> prefetched = {};
+  // Likewise. The task owns it, and the reply only says whether it has read.
+  StoreReader* reader = nullptr;
 };
 
 // What a task touches, which decides what it may overlap with.
@@ -151,11 +158,10 @@ TaskPtr MakeAnswer(std::string reply);
 TaskPtr MakeError(absl::string_view text);
 // The reply is computed when the task starts.
 TaskPtr MakeLookup(std::function<void(std::string& reply)> compute);
-// The same for one that reads the keys of the store itself. It waits for the end of a write that
-// is half applied, and for the stored values that `needs` returns, if that is set.
-TaskPtr MakeStoreLookup(const Backend* backend,
-                        std::function<void(std::string& reply)> compute,
-                        std::function<std::vector<Value>()> needs = nullptr);
+// The same for one that reads the store itself.
+using ComputeFromStore =
+    std::function<void(const StoreView& view, std::string& reply)>;
+TaskPtr MakeStoreLookup(ReadNeeds needs, ComputeFromStore compute);
 TaskPtr MakeWrite(Write write, WriteReply form);
 TaskPtr MakeGet(Get get);
 // KEYS.

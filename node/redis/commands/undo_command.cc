@@ -37,8 +37,9 @@ constexpr absl::string_view kNoHistoryYet =
     "the first etcd request, such as `etcdctl get x`";
 
 // Empty if the history has both revisions, and now keeps them.
-std::string PinUndoRevisions(const etcd::Undo& undo, Backend& backend) {
-  const KeyHistory* const history = backend.store()->history();
+std::string PinUndoRevisions(const etcd::Undo& undo, const Store& store,
+                             Backend& backend) {
+  const KeyHistory* const history = store.history();
   if (history == nullptr) return std::string(kNoHistoryYet);
   if (const Revision later = std::max(undo.to, undo.from);
       later > history->now()) {
@@ -53,14 +54,14 @@ std::string PinUndoRevisions(const etcd::Undo& undo, Backend& backend) {
   return "";
 }
 
-void AppendRevisionAt(int64_t time, const Backend& backend,
-                      std::string& reply) {
-  const KeyHistory* const history = backend.store()->history();
+void AppendRevisionAt(int64_t time, const Store& store,
+                      const ReplicaStatus& replica, std::string& reply) {
+  const KeyHistory* const history = store.history();
   if (history == nullptr)
     return AppendError(absl::StrCat(kBadRevisionError, kNoHistoryYet), reply);
   const auto [low, high] =
-      etcd::RevisionsAt(std::min(time, INT64_MAX / 2) + backend.ExpiriesAhead(),
-                        backend.ExpiresByVotes(), *backend.store());
+      etcd::RevisionsAt(std::min(time, INT64_MAX / 2) + replica.ExpiriesAhead(),
+                        replica.ExpiresByVotes(), store);
   if (low < history->compacted()) {
     return AppendError(
         absl::StrCat(kBadRevisionError,
@@ -79,7 +80,7 @@ void AppendRevisionAt(int64_t time, const Backend& backend,
 
 // It counts as a read of many keys even where it writes: that keeps it out of MULTI, which
 // cannot hold a command of two round trips.
-class UndoTask : public Task {
+class UndoTask : public Task, private StoreReader {
  public:
   UndoTask(etcd::Undo undo, std::string start, UndoMode mode,
            const CommandContext& context)
@@ -92,30 +93,36 @@ class UndoTask : public Task {
   }
 
   void Start(std::vector<PartRequest>& requests) override {
-    requests.push_back({kBarrier, Get()});
+    requests.push_back({.part = kRead, .reader = this});
   }
 
   void HandleReply(uint32_t part, Reply from,
                    std::vector<PartRequest>& requests) override {
-    if (part == kBarrier && backend_.IsRestoring())
-      from.status = RestoreInProgress();
-    if (!from.status.ok()) {
-      AppendStatus(from.status, reply());
-      return Finish();
-    }
-    if (part == kWrites) return Settle(from.results);
-    if (mode_ != UndoMode::kTime) return Plan(requests);
-    AppendRevisionAt(static_cast<int64_t>(undo_.to), backend_, reply());
-    Finish();
+    if (!from.status.ok()) AppendStatus(from.status, reply());
+    if (!reply().empty()) return Finish();
+    if (part == kRead) return requests.push_back({kWrites, std::move(writes_)});
+    results_ = std::move(from.results);
+    requests.push_back({.part = kRead, .reader = this});
   }
 
  private:
-  static constexpr uint32_t kBarrier = 0;
+  static constexpr uint32_t kRead = 0;
   static constexpr uint32_t kWrites = 1;
 
-  void Plan(std::vector<PartRequest>& requests) {
-    const Store& store = *backend_.store();
-    const std::string wrong = PinUndoRevisions(undo_, backend_);
+  ReadNeeds Needs() const override {
+    return results_.has_value() ? ReadNeeds::AfterWrite() : ReadNeeds();
+  }
+
+  // It renders the reply, unless it has planned writes.
+  void Read(const StoreView& view) override {
+    if (results_.has_value()) return Settle(*view);
+    if (mode_ != UndoMode::kTime) return Plan(*view);
+    AppendRevisionAt(static_cast<int64_t>(undo_.to), *view, backend_.replica(),
+                     reply());
+  }
+
+  void Plan(const Store& store) {
+    const std::string wrong = PinUndoRevisions(undo_, store, backend_);
     if (!wrong.empty()) return Refuse(absl::StrCat(kBadRevisionError, wrong));
     planned_at_ = store.history()->now();
     if (undo_.from == 0) undo_.from = planned_at_;
@@ -126,7 +133,7 @@ class UndoTask : public Task {
     if (mode_ == UndoMode::kPlan) return Render();
     const etcd::UndoBytes room =
         backend_.RoomForUndo(undo_, page_.added.history_in_memory);
-    if (mode_ != UndoMode::kApply) return RenderSize(room);
+    if (mode_ != UndoMode::kApply) return RenderSize(store, room);
     // The log checks the quotas.
     if (const std::string why = WhyNoRoom(page_.added, room); !why.empty())
       return Refuse(absl::StrCat("OOM ", why));
@@ -135,24 +142,26 @@ class UndoTask : public Task {
     if (user_.has_value() && user_->is_replicated)
       account = etcd::Account{user_->name};
     // One request for each key, so that a lease that ends meanwhile refuses no other key.
-    Transaction writes;
     for (etcd::UndoStep& step : page_.steps) {
       if (step.state != etcd::UndoStep::State::kPending) continue;
-      writes.operations.push_back(
+      writes_.operations.push_back(
           etcd::AsOperation(std::move(step.txn), account));
     }
-    if (writes.operations.empty()) return Render();
-    requests.push_back({kWrites, std::move(writes)});
+    if (writes_.operations.empty()) Render();
   }
 
-  void Settle(const std::vector<Result>& results) {
-    auto result = results.begin();
+  void Settle(const Store& store) {
+    if (store.history() == nullptr)
+      return Refuse(
+          "TIMEOUT this node has discarded its corrupted state; repeat the "
+          "undo at another node");
+    auto result = results_->begin();
     for (etcd::UndoStep& step : page_.steps) {
       if (step.state != etcd::UndoStep::State::kPending) continue;
       etcd::Answer answer;
-      if (result == results.end() || !etcd::Decode((result++)->bytes, answer))
+      if (result == results_->end() || !etcd::Decode((result++)->bytes, answer))
         return Refuse("ERR the replica's result cannot be decoded");
-      step.state = etcd::StateAfter(answer, step.key, undo_, *backend_.store());
+      step.state = etcd::StateAfter(answer, step.key, undo_, store);
     }
     Render();
   }
@@ -167,10 +176,10 @@ class UndoTask : public Task {
     }
   }
 
-  void RenderSize(const etcd::UndoBytes& room) {
+  void RenderSize(const Store& store, const etcd::UndoBytes& room) {
     int64_t net = 0;
     int64_t left = INT64_MAX;
-    if (const auto* payer = backend_.store()->usage().PayerOf(undo_.prefix)) {
+    if (const auto* payer = store.usage().PayerOf(undo_.prefix)) {
       if (page_.charges.contains(*payer)) net = page_.charges.at(*payer).net;
       left = std::max<int64_t>(backend_.QuotaLeft(*payer), 0);
     }
@@ -185,7 +194,6 @@ class UndoTask : public Task {
            {charge.growth, charge.net, backend_.QuotaLeft(grant)})
         AppendInteger(each, reply());
     }
-    Finish();
   }
 
   void Render() {
@@ -195,13 +203,9 @@ class UndoTask : public Task {
       AppendSimple(kUndoActionNames[static_cast<size_t>(step.action)], reply());
       AppendSimple(kUndoStateNames[static_cast<size_t>(step.state)], reply());
     }
-    Finish();
   }
 
-  void Refuse(const std::string& error) {
-    AppendError(error, reply());
-    Finish();
-  }
+  void Refuse(const std::string& error) { AppendError(error, reply()); }
 
   etcd::Undo undo_;
   const std::string start_;
@@ -210,6 +214,8 @@ class UndoTask : public Task {
   std::optional<User> user_;
   Revision planned_at_ = 0;
   etcd::UndoPage page_;
+  Transaction writes_;
+  std::optional<std::vector<Result>> results_;  // Of those.
 };
 
 }  // namespace

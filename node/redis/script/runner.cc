@@ -25,23 +25,27 @@ namespace {
 constexpr size_t kGroupJobsMax = 128;
 constexpr size_t kGroupBytesMax = 256 * 1024;
 
-// The key of the read. Hardly anybody has a value there, which it would copy.
+// The key of the read. The empty one would pass at an endpoint that awaits its grant.
 constexpr absl::string_view kReadKey("\0distdb", 7);
 
 Time After(Duration time) { return EventLoop::ReadClock() + time; }
 
 }  // namespace
 
-ScriptRunner::ScriptRunner(EventLoop* loop, Backend* backend,
+ScriptRunner::ScriptRunner(EventLoop* loop, Backend* backend, ReadGate* gate,
                            size_t value_bytes_max,
                            std::function<void(Reply)> answer)
     : loop_(loop),
       backend_(backend),
+      gate_(*gate),
       value_bytes_max_(value_bytes_max),
       answer_(std::move(answer)),
       random_(std::random_device()()) {}
 
-ScriptRunner::~ScriptRunner() { loop_->Cancel(timer_); }
+ScriptRunner::~ScriptRunner() {
+  loop_->Cancel(timer_);
+  gate_.Cancel(kSelf.value());
+}
 
 void ScriptRunner::Add(ClientId client, RequestId request,
                        std::shared_ptr<ScriptJob> job) {
@@ -91,18 +95,19 @@ void ScriptRunner::Go() {
   }
   std::vector<Group> groups = TakeGroups();
   for (Group& group : groups) {
-    if (backend_->IsApplying()) {
-      // The reply to a read shows when that has ended.
-      for (Waiting& each : group.jobs) each.read = last_request_ + 1;
-      waiting_.insert(waiting_.begin(),
-                      std::make_move_iterator(group.jobs.begin()),
-                      std::make_move_iterator(group.jobs.end()));
-    } else if (EventLoop::ReadClock() < now + kTurnTimeMax) {
-      Run(std::move(group));
-    } else {
+    if (EventLoop::ReadClock() >= now + kTurnTimeMax) {
       RunAgain(std::move(group));
-      GoLater();
+      continue;
     }
+    const auto run = [&](const StoreView& view) {
+      Run(view, std::move(group));
+    };
+    if (gate_.TryRead(/*allowed=*/{}, run)) continue;
+    // Another read waits until the gate opens, or is refused.
+    for (Waiting& each : group.jobs) each.read = last_request_ + 1;
+    waiting_.insert(waiting_.begin(),
+                    std::make_move_iterator(group.jobs.begin()),
+                    std::make_move_iterator(group.jobs.end()));
   }
   Read();
   if (!resting_.empty()) GoLater(resting_.begin()->first);
@@ -142,9 +147,14 @@ void ScriptRunner::Read() {
   for (Waiting& each : waiting_) {
     if (each.read != 0) each.read = read_;
   }
-  backend_->Execute(kSelf, RequestId(read_),
-                    Get{.key = std::string(kReadKey), .at_least = {}},
-                    /*user=*/nullptr);
+  // The jobs run in the next event-loop iteration, where they may write.
+  const auto finish = [this](const absl::Status& status) {
+    OnReply({.request = RequestId(read_), .status = status});
+  };
+  gate_.ReadAfter(
+      Get{.key = std::string(kReadKey), .keys_only = true}, kSelf.value(),
+      /*needs=*/{}, [=](const StoreView&) { finish(absl::OkStatus()); },
+      finish);
 }
 
 ScriptRunner::Keys ScriptRunner::KeysOf(const Waiting& waiting) {
@@ -192,13 +202,11 @@ std::vector<ScriptRunner::Group> ScriptRunner::TakeGroups() {
   return groups;
 }
 
-void ScriptRunner::Run(Group group) {
-  if (backend_->IsRestoring()) {
-    for (const Waiting& each : group.jobs) Answer(each, RestoreInProgress());
-    return GoLater();
-  }
-  ScriptSpace space(*backend_->store(), backend_->LogTime(), value_bytes_max_,
-                    backend_->ExpiriesAhead(), backend_->ExpiresByVotes());
+void ScriptRunner::Run(const StoreView& view, Group group) {
+  const ReplicaStatus& replica = backend_->replica();
+  ScriptSpace space(*view, replica.LogTime() - replica.ExpiriesAhead(),
+                    value_bytes_max_, replica.ExpiriesAhead(),
+                    replica.ExpiresByVotes());
   const Time began = EventLoop::ReadClock();
   size_t done = 0;
   while (done < group.jobs.size() && space.bytes() < kGroupBytesMax &&

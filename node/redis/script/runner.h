@@ -35,6 +35,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "core/command.h"
+#include "core/read/read_gate.h"
 #include "core/types.h"
 #include "net/event_loop.h"
 #include "node/api/backend.h"
@@ -53,14 +54,14 @@ class ScriptRunner {
 
   // `answer` gets a reply for each job, never from within Add: an error, or one entry
   // with the client's answer as its value. All outlive the runner.
-  ScriptRunner(EventLoop* loop, Backend* backend, size_t value_bytes_max,
-               std::function<void(Reply)> answer);
+  ScriptRunner(EventLoop* loop, Backend* backend, ReadGate* gate,
+               size_t value_bytes_max, std::function<void(Reply)> answer);
   ~ScriptRunner();
 
   void Add(ClientId client, RequestId request, std::shared_ptr<ScriptJob> job);
   // Drops the jobs of all other clients without an answer, and their writes that are still queued.
   void DropUnless(absl::FunctionRef<bool(ClientId)> stays);
-  // The answer to a request of kSelf.
+  // The answer to a write of kSelf.
   void OnReply(Reply reply);
 
   ScriptTexts& texts() { return texts_; }
@@ -96,7 +97,7 @@ class ScriptRunner {
   void Read();
   // Of those that may run now: each with the keys of its jobs.
   std::vector<Group> TakeGroups();
-  void Run(Group group);
+  void Run(const StoreView& view, Group group);
   void Free(const Keys& keys, Time from);
   void RunAgain(Group group);
   void Answer(const Waiting& to, absl::Status status);
@@ -104,6 +105,7 @@ class ScriptRunner {
 
   EventLoop* loop_;
   Backend* backend_;
+  ReadGate& gate_;
   const size_t value_bytes_max_;
   std::function<void(Reply)> answer_;
   ScriptTexts texts_;

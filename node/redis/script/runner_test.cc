@@ -17,6 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "core/apply/operations.h"
 #include "core/command.h"
+#include "core/read/test_util.h"
 #include "core/store/store.h"
 #include "core/store/transaction_codec.h"
 #include "core/transaction.h"
@@ -24,13 +25,14 @@
 #include "gtest/gtest.h"
 #include "net/event_loop.h"
 #include "node/api/backend.h"
+#include "node/redis/commands/client_reads.h"
 #include "node/redis/script/space.h"
 
 namespace distdb {
 namespace {
 
 // A store, and a log that applies to it what the test lets through.
-class OneStore : public Backend {
+class OneStore : public Backend, private FakeStatus {
  public:
   void Execute(ClientId client, RequestId request, Command command,
                const User* /*user*/) override {
@@ -45,17 +47,16 @@ class OneStore : public Backend {
   void Cancel(ClientId /*client*/, RequestId request) override {
     cancelled.push_back(request);
   }
-  bool MayTransact() const override { return true; }
-  const Store* store() const override { return &store_; }
+  const ReplicaStatus& replica() const override { return *this; }
   int64_t LogTime() const override { return 1000; }
-  size_t KeyCount() const override { return 0; }
   std::string Info(const std::string& /*sections*/) const override {
     return "";
   }
   std::string Nodes() const override { return ""; }
   std::string Status(bool) const override { return ""; }
   std::string StatusJson(bool) const override { return ""; }
-  absl::StatusOr<BackupPage> Backup(uint64_t /*session*/,
+  absl::StatusOr<BackupPage> Backup(const StoreView& /*view*/,
+                                    uint64_t /*session*/,
                                     BackupDetail /*detail*/) override {
     return absl::UnimplementedError("");
   }
@@ -96,7 +97,6 @@ class OneStore : public Backend {
  private:
   Version NextVersion() { return {.timestamp = Timestamp(++position_)}; }
 
-  Store store_;
   uint64_t position_ = 0;
 };
 
@@ -143,7 +143,7 @@ class RunnerTest : public ::testing::Test {
     Reply reply = store_.Apply(command);
     reply.client = ScriptRunner::kSelf;
     reply.request = request;
-    runner_.OnReply(std::move(reply));
+    if (!reads_.TakeReply(reply)) runner_.OnReply(std::move(reply));
   }
   // Until the runner asks for something.
   const Command& Next() {
@@ -156,15 +156,17 @@ class RunnerTest : public ::testing::Test {
     reply.request = store_.asked.front().first;
     reply.status = std::move(status);
     store_.asked.pop_front();
-    runner_.OnReply(std::move(reply));
+    if (!reads_.TakeReply(reply)) runner_.OnReply(std::move(reply));
   }
 
   std::unique_ptr<EventLoop> loop_ = EventLoop::Create().value();
   OneStore store_;
   std::map<uint64_t, Reply> answers_;
   uint64_t added_ = 0;
+  ClientReads reads_{loop_.get(), &store_, /*on_fetched=*/nullptr};
   ScriptRunner runner_{
-      loop_.get(), &store_, kValueBytesMax, [this](Reply reply) {
+      loop_.get(), &store_, &reads_.gate(), kValueBytesMax,
+      [this](Reply reply) {
         const uint64_t request = reply.request.value();
         EXPECT_TRUE(answers_.emplace(request, std::move(reply)).second);
       }};

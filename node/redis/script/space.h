@@ -4,7 +4,7 @@
 // to copies of the entries that they name. So each sees what those before it have
 // done, and nothing has happened yet:
 //
-//   ScriptSpace space(*backend.store(), backend.LogTime(), value_bytes_max);
+//   ScriptSpace space(*view, time, value_bytes_max);
 //   results = space.Do(operations);           // as often as wanted
 //   if (space.HasWritten()) … space.Commit()  // as one transaction
 //
