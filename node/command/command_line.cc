@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -46,10 +47,15 @@ std::string KnownFlags(const Subcommand& subcommand) {
                       absl::StrJoin(subcommand.flags, ", --"));
 }
 
+bool IsSize(const absl::CommandLineFlag& flag) {
+  return flag.IsOfType<absl::optional<Size>>() ||
+         flag.IsOfType<std::optional<Size>>();
+}
+
 // A value that the flag takes.
 std::string Example(const absl::CommandLineFlag& flag) {
   if (flag.IsOfType<absl::optional<absl::Duration>>()) return "250ms";
-  if (flag.IsOfType<absl::optional<Size>>()) return "64MiB";
+  if (IsSize(flag)) return "64MiB";
   if (flag.IsOfType<absl::optional<uint32_t>>()) {
     return absl::EndsWith(flag.Name(), "_port") ? "7201" : "4";
   }
@@ -59,7 +65,7 @@ std::string Example(const absl::CommandLineFlag& flag) {
 // What stands for the value in the help: what is taken without the flag.
 std::string Shown(const absl::CommandLineFlag& flag) {
   if (flag.IsOfType<absl::optional<absl::Duration>>()) return "DURATION";
-  if (flag.IsOfType<absl::optional<Size>>()) return "SIZE";
+  if (IsSize(flag)) return "SIZE";
   if (flag.IsOfType<absl::optional<uint32_t>>()) return "NUMBER";
   return flag.DefaultValue().empty() ? "TEXT" : flag.DefaultValue();
 }
@@ -69,7 +75,8 @@ absl::Status SetFlag(absl::CommandLineFlag& flag, absl::string_view name,
                      absl::string_view value) {
   std::string error;
   // Empty is "not given" to an optional flag, and a typing error to a person.
-  const bool forgotten = value.empty() && Example(flag) != "…";
+  const bool forgotten = value.empty() && Example(flag) != "…" &&
+                         !flag.IsOfType<std::optional<Size>>();
   if (!forgotten && flag.ParseFrom(value, &error)) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat(name, "=", value, " is not a valid value; use for example ",
