@@ -63,7 +63,10 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
         "the log contains a malformed membership configuration");
   }
   recovered_index_ = node_.log.entries().last();
-  const bool is_new = records.empty() && node_.config.raft.has_its_disk;
+  // An unfinished snapshot restores no ballot, so it counts as an empty log.
+  const bool is_new = node_.config.raft.has_its_disk &&
+                      state->snapshot.records.empty() &&
+                      std::ranges::all_of(records, IsOfSnapshot, &Record::kind);
   if (is_new || node_.others().empty()) {
     state->ballot.disk = std::max<uint64_t>(state->ballot.disk, 1);
   }

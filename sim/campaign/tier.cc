@@ -33,7 +33,8 @@ bool HasFault(const ModeRow& row, size_t index) {
     return fault != kCommandLie || row.survives_liars;
   if (is_among({kIntruder, kCommandLie})) return row.mode == Mode::kOrdered;
   if (is_among({kHungDisk, kBridge, kMembersChange, kOldMachine,
-                kInterruptedCommand, kOutlivedRestart, kHours, kDamagedValue}))
+                kInterruptedCommand, kOutlivedRestart, kHours, kDamagedValue,
+                kFreeSpace}))
     return has_leader;
   return row.survives_liars || fault < kLie || fault > kScheduler;
 }

@@ -65,7 +65,7 @@ using Facts = std::vector<std::pair<std::string, std::string>>;
 
 struct FactLister {
   void Add(const etcd::KeyValue& kv) {
-    facts.emplace_back(kv.key, Text(kv) + kv.value);
+    facts.emplace_back(kv.key, absl::StrCat(Text(kv), "\n", kv.value));
   }
   void operator()(const etcd::RangeAnswer& answer) {
     for (const etcd::KeyValue& kv : answer.kvs) Add(kv);
@@ -81,7 +81,13 @@ struct FactLister {
     facts.emplace_back("", absl::StrCat("deleted=", answer.deleted));
   }
   void operator()(const etcd::TxnAnswer& answer) {
-    facts.emplace_back("", answer.succeeded ? "succeeded" : "failed");
+    std::string head = answer.succeeded ? "succeeded" : "failed";
+    for (const etcd::OperationAnswer& each : answer.responses) {
+      // As in etcd, a nested transaction has an empty header.
+      if (!std::holds_alternative<etcd::TxnAnswer>(each.is))
+        absl::StrAppend(&head, " @", each.revision);
+    }
+    facts.emplace_back("", head);
     for (const etcd::OperationAnswer& each : answer.responses)
       std::visit(*this, each.is);
   }
@@ -114,6 +120,23 @@ std::optional<std::string> FirstDifference(const Facts& a, const Facts& b) {
   return of_a.empty() || of_b.empty() ? of_a + of_b : std::min(of_a, of_b);
 }
 
+// Two lines of a verdict: both lists, from the first fact in which they differ.
+std::string Contrast(absl::string_view label, const Facts& got,
+                     const Facts& expected) {
+  const auto rest = [](auto from, const Facts& all) {
+    constexpr int kListed = 3;
+    std::string text = from == all.begin() ? "" : " …";
+    for (int i = 0; i < kListed && from != all.end(); ++i, ++from)
+      absl::StrAppend(&text, " ",
+                      from->second.substr(0, from->second.find('\n')));
+    return text + (from == all.end() ? "" : " …");
+  };
+  const auto [in_got, in_expected] = absl::c_mismatch(got, expected);
+  return absl::StrCat("\n  ", label, " (key=value@mod/create/version/lease):",
+                      rest(in_got, got),
+                      "\n  expected:", rest(in_expected, expected));
+}
+
 std::string Difference(const std::string& got, const std::string& expected) {
   return got == expected
              ? ""
@@ -140,22 +163,27 @@ const std::vector<PlainRevisions::Event>& EtcdGuarantees::EventsAt(
 
 void EtcdGuarantees::Deliver(Time at, const Delivery& delivery) {
   if (delivery.position <= log_.position()) return;
+  PlainBatch batch;
+  ReadDelivery(delivery, first_entry_format_, batch);
+  Deliver(at, delivery.position, batch);
+}
+
+void EtcdGuarantees::Deliver(Time at, uint64_t position,
+                             const PlainBatch& batch) {
   const PlainRevisions& model = log_.revisions();
   const Revision before = model.now();
-  PlainBatch batch;
   std::vector<bool> existed;
   std::vector<PlainOutcome> outcomes;
-  ReadDelivery(delivery, first_entry_format_, batch);
-  log_.ApplyInOrder(delivery.position, batch, existed, outcomes);
+  log_.ApplyInOrder(position, batch, existed, outcomes);
   committed_at_.try_emplace(model.now(), at);
   for (auto each = model.events().upper_bound(before);
        each != model.events().end(); ++each) {
     for (const PlainRevisions::Event& event : each->second) {
       if (!event.after.has_value()) continue;
-      const OwnValue value(delivery.instance.origin, event.after->value);
+      const OwnValue value(batch.origin, event.after->value);
       written_values_.emplace(value, each->first);
       if (refused_values_.contains(value))
-        Report(Property::kEtcdLinearizable, at, delivery.instance.origin,
+        Report(Property::kEtcdLinearizable, at, batch.origin,
                absl::StrCat("commits a put that it has refused: key ",
                             absl::CEscape(event.key), refused_values_[value],
                             LastWrite(event.key, each->first)));
@@ -228,14 +256,14 @@ void EtcdGuarantees::Complete(Time at, const Call& call,
     const bool reuses_revision =
         std::holds_alternative<etcd::Put>(call.request) &&
         revision == call.floor;
-    Report(
-        Property::kEtcdLinearizable, at, call.node,
-        absl::StrCat("at revision ", revision, " ", wrong.what,
-                     wrong.key.empty()
-                         ? ""
-                         : absl::StrCat(": key ", absl::CEscape(wrong.key),
-                                        LastWrite(wrong.key, wrong.revision)),
-                     reuses_revision ? call.witness : "", line()));
+    Report(Property::kEtcdLinearizable, at, call.node,
+           absl::StrCat(
+               "at revision ", revision, " ", wrong.what,
+               wrong.key.empty()
+                   ? ""
+                   : absl::StrCat(": key ", absl::CEscape(wrong.key),
+                                  LastWrite(wrong.key, wrong.revision)),
+               reuses_revision ? call.witness : "", line(), wrong.expected));
   }
   if (const auto* compact = std::get_if<etcd::Compact>(&call.request))
     compacted_ = std::max(compacted_, static_cast<Revision>(compact->revision));
@@ -302,11 +330,22 @@ EtcdGuarantees::Mismatch EtcdGuarantees::CompareKv(
     Facts expected = FactsOf(answer.is);
     if (is_range && expected.size() > 1)
       expected.erase(expected.begin());  // Of its transaction.
-    if (const auto key = FirstDifference(FactsOfKeys(keys),
-                                         FactsOfKeys(model.KeysAt(revision)))) {
+    PlainKeys logged = model.KeysAt(revision);
+    std::erase_if(keys, [&](const auto& each) {
+      const auto other = logged.find(each.first);
+      const bool is_same =
+          other != logged.end() && other->second == each.second;
+      if (is_same) logged.erase(other);
+      return is_same;
+    });
+    if (const auto key =
+            FirstDifference(FactsOfKeys(keys), FactsOfKeys(logged))) {
       mismatch.key = *key;
+      mismatch.expected =
+          Contrast("the log", FactsOfKeys(logged), FactsOfKeys(keys));
     } else if (const auto wrong = FirstDifference(got, expected)) {
-      mismatch = {"answers what the log contradicts", *wrong, revision};
+      mismatch = {"answers what the log contradicts", *wrong, revision,
+                  Contrast("the reply", got, expected)};
     } else {
       return {};
     }

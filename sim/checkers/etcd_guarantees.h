@@ -71,6 +71,9 @@ class EtcdGuarantees {
 
   // Of any replica, before its service hears of it.
   void Deliver(Time at, const Delivery& delivery);
+  // The same for an entry that the caller has decoded. It must be a new one.
+  void Deliver(Time at, uint64_t position, const PlainBatch& batch);
+  const ReferenceStore& log() const { return log_; }
 
   void Begin(Call& call);
   // `has_history`: whether the node had an MVCC history as it answered.
@@ -101,7 +104,8 @@ class EtcdGuarantees {
   struct Mismatch {
     std::string what;  // Empty: the response is right.
     std::string key;
-    Revision revision = 0;  // At which the log contradicts the response.
+    Revision revision = 0;      // At which the log contradicts the response.
+    std::string expected = {};  // Further lines of the verdict.
   };
 
   // The last write of `key` up to `revision`, as a line of a verdict.

@@ -49,7 +49,9 @@ TEST_F(EtcdGuaranteesTest, AWrongRangeComesWithTheWriteThatItMisses) {
   Complete(1, service::Read{{{"a", "z"}}}, {2, etcd::RangeAnswer()});
   EXPECT_EQ(Details(), R"(key k
   the log, revision 2: Put(k = v)
-  p1 [2.000 ms, 3.000 ms] Range([a, z)) -> revision 2: count=0)");
+  p1 [2.000 ms, 3.000 ms] Range([a, z)) -> revision 2: count=0
+  the reply (key=value@mod/create/version/lease): count=0
+  expected: k=v@2/2/1/0  count=1)");
 }
 
 TEST_F(EtcdGuaranteesTest, AWrongValueNamesItsKey) {

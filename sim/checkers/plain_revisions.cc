@@ -79,6 +79,7 @@ void PlainRevisions::Keep(const PlainKeys& keys) {
 }
 
 PlainKeys PlainRevisions::KeysAt(uint64_t revision) const {
+  if (past_ != nullptr) return past_->KeysAt(revision);
   PlainKeys keys;
   for (const auto& [key, versions] : versions_) {
     const auto later = versions.upper_bound(revision);
@@ -518,7 +519,7 @@ etcd::Answer PlainRevisions::DoAt(uint64_t revision,
                                   PlainKeys& keys) const {
   PlainRevisions earlier;
   earlier.now_ = earlier.kept_ = revision;
-  earlier.versions_ = versions_;
+  earlier.past_ = this;
   for (const int64_t lease : etcd::LeasesOf(request))
     earlier.leases_.try_emplace(lease);
   keys = KeysAt(revision);

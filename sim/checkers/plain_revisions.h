@@ -122,6 +122,8 @@ class PlainRevisions {
   uint64_t password_ = 0;            // Its PasswordId.
   // By key and revision: what the key has become. Not set: it went.
   std::map<std::string, std::map<uint64_t, std::optional<PlainKey>>> versions_;
+  const PlainRevisions* past_ =
+      nullptr;         // If set, its versions are used instead.
   uint64_t kept_ = 0;  // The last revision that `versions_` has.
   std::map<uint64_t, std::vector<Event>> events_;
   // Of the write under way.

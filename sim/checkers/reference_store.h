@@ -80,6 +80,7 @@ class ReferenceStore {
   // Where there is such an order, and how far it has come.
   PlainRevisions& revisions() { return revisions_; }
   const PlainRevisions& revisions() const { return revisions_; }
+  const PlainKeys& keys() const { return keys_; }
   uint64_t position() const { return position_; }
 
  private:

@@ -4,6 +4,9 @@
 //   ∀ snapshots s: the entries that s has = the store when s began
 //
 // In modes that promise it (Replicator::SnapshotOf).
+//
+// The step that begins a snapshot may go on to apply later writes. The checker then never sees what
+// these replace: the snapshot must have all other entries, and none of the later writes.
 
 #ifndef DISTDB_SIM_CHECKERS_SNAPSHOT_OF_ONE_INDEX_H_
 #define DISTDB_SIM_CHECKERS_SNAPSHOT_OF_ONE_INDEX_H_
@@ -31,12 +34,16 @@ class SnapshotOfOneIndex final : public StateChecker {
   }
 
  private:
-  // Hashes of sets of entries. They are sums, so that order does not matter.
+  using Hashes = std::vector<uint64_t>;  // Of entries, sorted.
   struct Snapshot {
     Seq number;
     std::optional<uint64_t> position;
-    std::optional<uint64_t> store;
-    std::map<Token, uint64_t> written;  // By record.
+    std::optional<Hashes> store;
+    std::map<Token, Hashes> written;  // By record.
+    bool is_overtaken = false;
+    bool has_later_write = false;
+
+    bool Matches() const;
   };
 
   std::vector<Snapshot> under_way_;  // By node.

@@ -381,6 +381,9 @@ enum class Decision : uint16_t {
   kEpochRequest = 447,
   kEpochLie = 448,
 
+  kAimedFault = 449,
+  kFreeSpace = 450,
+
   // Of the simulator of whole nodes (node/sim/plan.cc).
   kClusterSetting = 500,
   kClusterAction = 501,

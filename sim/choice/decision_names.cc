@@ -325,6 +325,8 @@ constexpr Named kNames[] = {
     {Decision::kEpochFault, "epoch_fault"},
     {Decision::kEpochRequest, "epoch_request"},
     {Decision::kEpochLie, "epoch_lie"},
+    {Decision::kAimedFault, "aimed_fault"},
+    {Decision::kFreeSpace, "free_space"},
     {Decision::kClusterSetting, "cluster_setting"},
     {Decision::kClusterAction, "cluster_action"},
     {Decision::kClusterClient, "cluster_client"},

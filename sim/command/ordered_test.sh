@@ -43,7 +43,7 @@ echo "== tampering breaks nothing, unless a check inside a signed proof is missi
 
 echo "== a known limit is counted apart, and --claim makes it a failure"
 # Such runs are too rare to search for here. The scenarios ordered_limit_* show the limits.
-seed=51
+seed=1035
 shape=(--mode=ordered --protocol=1 --nodes=4 --liars=f)
 known=$("$sim" fuzz "${shape[@]}" --first_seed=$seed --seeds=1)
 claimed=$("$sim" replay "${shape[@]}" --seed=$seed --claim=NoEarlyExpiry) || true

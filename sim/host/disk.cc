@@ -142,6 +142,14 @@ void Disk::SyncAll() {
   names_.SyncAll();
 }
 
+absl::string_view Disk::DurableContent(const std::string& path) const {
+  struct stat found = {};
+  if (stat(path.c_str(), &found) != 0 || HasUnsyncedName(path)) return {};
+  const auto known = inodes_.find(found.st_ino);
+  if (known == inodes_.end()) return {};
+  return known->second.inode->SyncedContent();
+}
+
 void Disk::CutPower(const Dice& dice) {
   ForgetRemoved();
   for (const auto& [number, tracked] : inodes_) {

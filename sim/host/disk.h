@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
@@ -82,6 +83,13 @@ class Disk {
   void SyncAll();
   // Each change that is not synced survives or is lost, and a write may be torn.
   void CutPower(const Dice& dice);
+
+  // For checkers. They consider the file's own name, and not those of its directories.
+  bool HasUnsyncedName(const std::string& path) const {
+    return names_.MayUndo(path);
+  }
+  // As Inode::SyncedContent, but empty while the name is not synced.
+  absl::string_view DurableContent(const std::string& path) const;
 
  private:
   struct Tracked {

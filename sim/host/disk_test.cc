@@ -192,5 +192,25 @@ TEST(DiskTest, AReadThatMustNotWaitMayBeShortOrFail) {
   });
 }
 
+TEST(DiskTest, ContentIsDurableOnceTheFileAndItsNameAreSynced) {
+  RunOnDisk([](Disk& disk) {
+    const auto sync = [](const char* path) {
+      const int fd = open(path, O_RDONLY);
+      EXPECT_EQ(fsync(fd), 0);
+      close(fd);
+    };
+    std::ofstream("draft") << "a";
+    sync("draft");
+    fs::rename("draft", "old");
+    EXPECT_TRUE(disk.HasUnsyncedName("old"));
+    EXPECT_EQ(disk.DurableContent("old"), "");
+    sync(".");
+    std::ofstream("old", std::ios::app) << "b";
+    EXPECT_EQ(disk.DurableContent("old"), "a");
+    sync("old");
+    EXPECT_EQ(disk.DurableContent("old"), "ab");
+  });
+}
+
 }  // namespace
 }  // namespace distdb::host

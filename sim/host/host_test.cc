@@ -375,5 +375,15 @@ TEST(HostTest, AWriteWaitsForASlowCpuAndItsSyncForASlowDisk) {
   }));
 }
 
+TEST(HostTest, AThreadThatComputesUntilADeadlineSoonReachesIt) {
+  int slices = 0;
+  EXPECT_TRUE(Host({}).Run([&] {
+    const absl::Time deadline = absl::Now() + absl::Milliseconds(100);
+    while (absl::Now() < deadline) ++slices;
+  }));
+  EXPECT_GT(slices, 1'000);
+  EXPECT_LT(slices, 20'000);
+}
+
 }  // namespace
 }  // namespace distdb::host

@@ -32,6 +32,10 @@ class Inode {
   void NoteSize(uint64_t size);
   // Makes the writes before `round` durable, or loses them for good.
   void Sync(uint64_t round, bool works);
+  // Zeros at the end may be missing. Empty unless it was changed since the last power failure.
+  absl::string_view SyncedContent() const {
+    return content_.has_value() ? content_->disk : absl::string_view();
+  }
   // Rewrites the real file. Each unsynced write, sector and length may be lost.
   void CutPower(Dice& dice);
   // Gives it a name that is free. If it has no other name, it gets a new inode number.

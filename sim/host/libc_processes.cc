@@ -20,16 +20,21 @@
 namespace distdb::host {
 namespace {
 
-// So a loop that works until a deadline ends.
+// Real CPU time differs from run to run, so computing is charged at the reads of a clock. A thread
+// that reads one thousands of times without waiting is working until a deadline, and each further
+// read stands for a slice of that work.
 constexpr Duration kClockRead = 200;
-constexpr Duration kBusyTimeMax = 1'000'000 * kClockRead;
+constexpr Duration kComputingAfter = 5'000 * kClockRead;
+constexpr Duration kComputedSlice = 20 * kMicrosecond;
+constexpr Duration kBusyTimeMax = 1'000'000 * kComputedSlice;
 
 Duration ToDuration(const timespec& time) {
   return time.tv_sec * kSecond + time.tv_nsec;
 }
 
 Duration ReadClock(Host& host, clockid_t clock) {
-  host.scheduler().Spend(kClockRead);
+  const bool is_computing = host.scheduler().BusyTime() >= kComputingAfter;
+  host.scheduler().Spend(is_computing ? kComputedSlice : kClockRead);
   DISTDB_CHECK(host.scheduler().BusyTime() < kBusyTimeMax,
                "no process spins without waiting");
   const Machine& machine = host.self().machine;

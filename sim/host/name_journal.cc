@@ -4,6 +4,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <set>
 
@@ -68,6 +69,15 @@ void NameJournal::Sync(const Inode& directory, uint64_t round) {
   Commit([&](const Change& change) {
     return change.round < round && (change.from.directory.get() == &directory ||
                                     change.to.directory.get() == &directory);
+  });
+}
+
+bool NameJournal::MayUndo(const std::string& path) const {
+  return std::ranges::any_of(changes_, [&](const Change& change) {
+    struct stat found = {};
+    return change.to.directory != nullptr && path.ends_with(change.to.name) &&
+           stat(path.c_str(), &found) == 0 &&
+           found.st_ino == change.file->Stat().st_ino;
   });
 }
 

@@ -39,6 +39,8 @@ class NameJournal {
   // Makes the changes before `round` durable. For a rename, either directory suffices.
   void Sync(const Inode& directory, uint64_t round);
   void SyncAll() { changes_.clear(); }
+  // Whether a power failure may undo the change that gave the file this path.
+  bool MayUndo(const std::string& path) const;
   // It leaves a name alone that another machine has changed since.
   void CutPower(const Dice& dice);
 

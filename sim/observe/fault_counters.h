@@ -124,7 +124,10 @@ namespace distdb::sim {
     "a message is delivered after its receiver has restarted")                 \
   X(kHours, "long run", "the faults last for an hour or more")                 \
   X(kOverload, "overload",                                                     \
-    "open-loop clients load links, disks and event loops of limited speed")
+    "open-loop clients load links, disks and event loops of limited speed")     \
+  X(kFreeSpace, "space request",                                               \
+    "a node asks its replica for a snapshot that frees space")                 \
+  X(kAimedFault, "aimed fault", "a crash or a partition follows a rare step")
 // clang-format on
 
 enum class FaultName : uint8_t {

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "core/command.h"
+#include "core/config.h"
 #include "core/grants.h"
 #include "core/message.h"
 #include "core/node_set.h"
@@ -21,21 +22,34 @@ namespace distdb::sim {
 
 // Something that a node has done: it has sent its first message of a kind, made
 // a record of a kind durable, or delivered, in `instance`; or it leads, in the
-// term that is the instance's seq. Seq 0: in any.
+// term that is the instance's seq. Seq 0: in any. Or it has taken a rare step that `aim` selects
+// (observe/rare_steps.h).
 struct Condition {
-  enum class What : uint8_t { kSent, kReceived, kDurable, kDelivered, kLeads };
+  enum class What : uint8_t {
+    kSent,
+    kReceived,
+    kDurable,
+    kDelivered,
+    kLeads,
+    kRareStep
+  };
 
   NodeId node;
   What what = What::kDelivered;
   MessageKind message = MessageKind::kSend;  // kSent, kReceived.
   RecordKind record = RecordKind::kEcho;     // kDurable.
   InstanceId instance;
+  uint32_t aim = 0;  // kRareStep.
 };
 
 // When an action happens: at `at`, or `at` after the condition came true.
 struct When {
   Time at;
   std::optional<Condition> after;
+
+  bool IsAimed() const {
+    return after.has_value() && after->what == Condition::What::kRareStep;
+  }
 };
 
 // A client asks a node. `command` may name a token of an earlier write.
@@ -109,6 +123,14 @@ struct FullDisk {
   NodeId node;
   bool begins = true;
 };
+// In modes raft and ordered, a node asks its replica for a snapshot that frees space.
+struct FreeSpace {
+  NodeId node;
+  bool sheds = false;  // It also drops the entries that lagging members need.
+};
+inline bool CanFreeSpace(Mode mode) {
+  return mode == Mode::kRaft || mode == Mode::kOrdered;
+}
 // The wall clock of a node jumps, forward or back: by at most a second, or of a
 // node of Plan::false_clocks by as much as you like.
 struct ClockJump {
@@ -183,9 +205,9 @@ struct HandOver {
   NodeId asked = node;
 };
 
-using ActionBody =
-    std::variant<Ask, Crash, Restart, Join, Say, Equivocate, Partition,
-                 FullDisk, ClockJump, Pause, LoseDisk, Change, HandOver>;
+using ActionBody = std::variant<Ask, Crash, Restart, Join, Say, Equivocate,
+                                Partition, FullDisk, ClockJump, Pause, LoseDisk,
+                                Change, HandOver, FreeSpace>;
 
 struct Action {
   When when;

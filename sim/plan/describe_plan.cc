@@ -25,11 +25,18 @@ struct ActionCounts {
   int full_disks = 0;
   int clock_jumps = 0;
   int pauses = 0;
+  int aimed = 0;  // Each fault has two actions.
+  int space_requests = 0;
 };
 
 ActionCounts CountActions(const Plan& plan) {
   ActionCounts counts;
   for (const Action& action : plan.actions) {
+    if (action.when.IsAimed()) {
+      ++counts.aimed;
+      continue;
+    }
+    if (std::holds_alternative<FreeSpace>(action.body)) ++counts.space_requests;
     if (std::holds_alternative<Ask>(action.body)) ++counts.requests;
     if (std::holds_alternative<Crash>(action.body)) ++counts.crashes;
     if (std::holds_alternative<Equivocate>(action.body)) ++counts.lies;
@@ -170,6 +177,9 @@ std::string DescribeDisk(const Plan& plan, const ActionCounts& counts) {
       disk.damaged_values_per_mille == 0
           ? ""
           : ", damaged values " + PerMille(disk.damaged_values_per_mille),
+      counts.space_requests == 0 ? ""
+                                 : absl::StrCat(", ", counts.space_requests,
+                                                " requests to free space"),
       "\n");
 }
 
@@ -181,7 +191,12 @@ std::string DescribeCrashes(const Plan& plan, const ActionCounts& counts) {
       PerMille(crash.at_fsync_per_mille), ", at write ",
       PerMille(crash.at_write_per_mille), ", at most ", crash.count_max,
       " of these; process crashes instead of power loss ",
-      PerMille(crash.process_per_mille), "\n");
+      PerMille(crash.process_per_mille),
+      counts.aimed == 0
+          ? ""
+          : absl::StrCat("; up to ", counts.aimed / 2,
+                         " crashes or partitions after rare steps"),
+      "\n");
 }
 
 std::string DescribeClocks(const Plan& plan, const ActionCounts& counts) {

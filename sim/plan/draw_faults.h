@@ -110,6 +110,8 @@ std::optional<NodeId> DrawLaggard(Drawer& draw);
 void DrawPauses(Drawer& draw);
 // Of modes with a leader: the smallest limits, and faults that aim at their protocols.
 void DrawCorners(Drawer& draw);
+// Crashes and partitions after rare steps, and requests to free space.
+void DrawAimedFaults(Drawer& draw);
 // When requests run out of time; needs to know how slow all else is.
 void DrawTimeOut(Drawer& draw);
 void DrawKnobs(Drawer& draw);

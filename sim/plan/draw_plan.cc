@@ -78,6 +78,7 @@ class PlanDrawer : private Drawer {
     DrawLies();
     DrawAdversaries(*this);
     if (plan.corners) DrawCorners(*this);
+    if (plan.corners) DrawAimedFaults(*this);
     return std::move(plan);
   }
 

@@ -78,6 +78,9 @@ struct DiskPlan {
   uint32_t read_fails_per_mille = 0;
   // The share of stored values that each node cannot read (world/value_damage.h). Needs `bytes`.
   uint32_t damaged_values_per_mille = 0;
+  // In modes raft and ordered, a snapshot that makes room on a full disk also drops the entries
+  // that lagging members need, as in a real node.
+  bool sheds_when_full = false;
   std::vector<HungDisk> hung;
 };
 

@@ -126,6 +126,8 @@ constexpr OfPlan kEnding[] = {
     Ending<&Plan::flips_memory>("flips_memory", OfPlan::Kind::kSwitch),
     Ending<&Plan::disk, &DiskPlan::damaged_values_per_mille>(
         "damaged_values", OfPlan::Kind::kNumber),
+    Ending<&Plan::disk, &DiskPlan::sheds_when_full>("sheds_when_full",
+                                                    OfPlan::Kind::kSwitch),
     Ending<&Plan::etcd_clients>("etcd_clients", OfPlan::Kind::kNumber),
     // Without it a request that is refused breaks liveness.
     Ending<&Plan::ask_again_after>("ask_again_after", OfPlan::Kind::kTime,

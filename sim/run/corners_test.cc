@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <variant>
 
 #include "absl/strings/match.h"
@@ -135,6 +136,43 @@ TEST(CornersTest, AReplacedMachineMustBeLockedOut) {
 TEST(CornersTest, AnOverheardReadMustNotBeAnsweredByANonVoter) {
   EXPECT_TRUE(ShowsWithout("Hear: !quorums_.voters.Contains(from)",
                            Property::kQuorumEvidence));
+}
+
+class SpaceAndTransfers : public Observer {
+ public:
+  void OnStep(Time at, NodeId node, const Event& event,
+              const Effects& effects) override {
+    if (const auto* const failed = std::get_if<LoadFailed>(&event))
+      requests.insert(failed->token);
+    if (effects.installed.has_value()) installed_at_[node] = at;
+  }
+  void OnCrash(Time at, NodeId node, Token) override {
+    has_crash_after_transfer |=
+        installed_at_.contains(node) && at == installed_at_[node] + 1;
+  }
+
+  std::set<Token> requests;
+  bool has_crash_after_transfer = false;
+
+ private:
+  std::map<NodeId, Time> installed_at_;
+};
+
+TEST(CornersTest, SeedsFreeSpaceAndCrashJustAfterAStateTransfer) {
+  InstallThrowingCheckHandler();
+  for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
+    SpaceAndTransfers seen;
+    const auto has_all = [&] {
+      return seen.has_crash_after_transfer &&
+             seen.requests.contains(LoadFailed::kFreeSpace) &&
+             seen.requests.contains(LoadFailed::kShortOfSpace);
+    };
+    for (uint64_t seed = 1; seed <= 3'000 && !has_all(); ++seed) {
+      if (PlanOfSeed(seed, {.mode = mode}).disk.sheds_when_full)
+        RunSeed(seed, {.mode = mode}, {&seen});
+    }
+    EXPECT_TRUE(has_all());
+  }
 }
 
 }  // namespace

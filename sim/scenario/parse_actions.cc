@@ -150,6 +150,8 @@ ActionBody ReadFault(const Place& place, const Text& text, Reader& reader) {
       return FullDisk{.node = honest("fill_disk"), .begins = true};
     case Text::kMakeRoom:
       return FullDisk{.node = honest("make_room"), .begins = false};
+    case Text::kFreeSpace:
+      return FreeSpace{honest("free_space"), text.free_space().sheds()};
     case Text::kClockJump:
       return ReadJump(place.Child("clock_jump"), reader);
     case Text::kLoseDisk:
@@ -210,6 +212,7 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
     case Text::kCrash:
     case Text::kPause:
     case Text::kFillDisk:
+    case Text::kFreeSpace:
     case Text::kClockJump:
     case Text::kLoseDisk:
       CheckBeforeHealing(place, when, reader);
@@ -301,6 +304,10 @@ void ReadActions(const Place& place, const scenario::Scenario& text,
         !CheckClaim(reader.plan().config.mode, Property::kChangesEnd).ok()) {
       reader.Fail(place.Error("action", i,
                               "this mode has no leader; use RAFT or ORDERED"));
+    }
+    if (action.has_free_space() && !CanFreeSpace(reader.plan().config.mode)) {
+      reader.Fail(place.Error(
+          "action", i, "this mode has no `free_space`; use RAFT or ORDERED"));
     }
     if (action.has_change() && reader.plan().actions.back().when.after) {
       reader.Fail(place.Error(

@@ -50,6 +50,18 @@ absl::StatusOr<Condition> ReadLeads(
   return condition;
 }
 
+absl::StatusOr<Condition> ReadRareStep(
+    NodeId node, const std::vector<absl::string_view>& words) {
+  Condition condition{.node = node, .what = Condition::What::kRareStep};
+  if (words.size() != 5 || words[2] != "rare" || words[3] != "step" ||
+      !IsNumber(words[4]) || !absl::SimpleAtoi(words[4], &condition.aim)) {
+    return Wrong(
+        "\"", absl::StrJoin(words, " "),
+        "\" is not a valid condition; write it like \"p1 takes rare step 7\"");
+  }
+  return condition;
+}
+
 // "p2 delivered 0:1", split at the spaces.
 absl::StatusOr<Condition> ReadCondition(
     const std::vector<absl::string_view>& words, int nodes) {
@@ -67,6 +79,7 @@ absl::StatusOr<Condition> ReadCondition(
   condition.node = *node;
   const absl::string_view verb = words[1];
   if (verb == "leads") return ReadLeads(*node, words);
+  if (verb == "takes") return ReadRareStep(*node, words);
   const bool names_kind =
       verb == "sent" || verb == "received" || verb == "stored";
   if (!names_kind && verb != "delivered") {
@@ -264,6 +277,8 @@ std::string WriteWhen(const When& when) {
     case Condition::What::kDelivered:
       text += "delivered";
       break;
+    case Condition::What::kRareStep:
+      return absl::StrCat(text, "takes rare step ", after.aim);
     case Condition::What::kLeads:
       text += "leads";
       if (is_any) return text;

@@ -50,14 +50,14 @@ TEST(WordsTest, AMomentIsWrittenAsItIsRead) {
        {"5ms", "p2 delivered 0:1", "5ms after p2 stored ECHO 0:1",
         "p1 sent VOTE", "p1 sent VOTE 1:2", "p0 stored ENTRY", "p1 leads",
         "1ms after p1 leads in term 2", "p1 sent ACCEPT 1:1048577",
-        "p1 leads in term 1048577"}) {
+        "p1 leads in term 1048577", "1ms after p1 takes rare step 7"}) {
     const absl::StatusOr<When> when = ReadWhen(moment, 3);
     ASSERT_TRUE(when.ok()) << when.status();
     EXPECT_EQ(WriteWhen(*when), moment);
   }
   for (const char* wrong :
        {"p1 delivered", "p1 leads in 2", "p1 leads in term 0", "p1 leads 0:1",
-        "p1 sent", "p3 leads"}) {
+        "p1 sent", "p3 leads", "p1 takes rare step", "p1 takes rare step -1"}) {
     EXPECT_FALSE(ReadWhen(wrong, 3).ok()) << wrong;
   }
 }

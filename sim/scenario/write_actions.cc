@@ -217,6 +217,12 @@ struct ActionWriter {
   void operator()(const FullDisk& full) {
     OfNode(full.begins ? "fill_disk" : "make_room", full.node);
   }
+  void operator()(const FreeSpace& request) {
+    Fields fields;
+    fields.Node("node", request.node);
+    fields.Flag("sheds", request.sheds);
+    action.Message("free_space", fields);
+  }
   void operator()(const Pause& pause) {
     OfNode(pause.begins ? "pause" : "go_on", pause.node);
   }

@@ -82,6 +82,10 @@ struct ActionPhrase {
     return absl::StrCat("the clock of ", Of(jump.node), " jumps ",
                         jump.by < 0 ? "back" : "ahead");
   }
+  std::string operator()(const FreeSpace& request) const {
+    return absl::StrCat(Of(request.node),
+                        request.sheds ? " is short of space" : " frees space");
+  }
   std::string operator()(const Pause& pause) const {
     return absl::StrCat(Of(pause.node), pause.begins ? " pauses" : " resumes");
   }

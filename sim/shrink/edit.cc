@@ -54,6 +54,7 @@ bool IsVoid(const Plan& plan, const Action& action) {
                         std::holds_alternative<LoseDisk>(action.body) ||
                         std::holds_alternative<ClockJump>(action.body) ||
                         std::holds_alternative<FullDisk>(action.body) ||
+                        std::holds_alternative<FreeSpace>(action.body) ||
                         std::holds_alternative<Restart>(action.body);
   return is_fault && action.when.at >= plan.heal_at;
 }

@@ -46,6 +46,18 @@ void ScenarioRecorder::OnStep(Time at, NodeId node, const Event& event,
   }
   NoteRecords(node, effects);
   NoteUnsent(at, node, effects);
+  if (const auto step = rare_steps_.Note(node, event, effects))
+    NoteRareStep(at, node, *step);
+}
+
+void ScenarioRecorder::NoteRareStep(Time at, NodeId node,
+                                    const RareStep& step) {
+  for (size_t i = 0; i < plan_.actions.size(); ++i) {
+    const When& when = plan_.actions[i].when;
+    if (when.IsAimed() && when.after->node == node &&
+        step.IsSelectedBy(when.after->aim))
+      aimed_at_.emplace(i, at + when.at.value());
+  }
 }
 
 void ScenarioRecorder::NoteRecords(NodeId node, const Effects& effects) {

@@ -32,6 +32,7 @@
 #include "sim/choice/choice.h"
 #include "sim/observe/observer.h"
 #include "sim/observe/originals.h"
+#include "sim/observe/rare_steps.h"
 #include "sim/plan/plan.h"
 #include "sim/scenario/scenario.h"
 
@@ -112,6 +113,7 @@ class ScenarioRecorder : public Observer {
   Rule RuleFor(Time at, NodeId from, NodeId to, const Message& message);
   void NoteSent(Time at, const Transmission& transmission,
                 const Message& message);
+  void NoteRareStep(Time at, NodeId node, const RareStep& step);
   void NoteRecords(NodeId node, const Effects& effects);
   void NoteUnsent(Time at, NodeId node, const Effects& effects);
   void BecomeDurable(Time at, NodeId node, Token token);
@@ -156,6 +158,9 @@ class ScenarioRecorder : public Observer {
   std::map<InstanceId, Payload> proposals_;
   std::map<std::pair<InstanceId, Digest>, Payload> values_;
   Originals originals_;
+  RareSteps rare_steps_;
+  // By index into the plan's actions: when one was due that waited for a rare step.
+  std::map<size_t, Time> aimed_at_;
 };
 
 }  // namespace distdb::sim

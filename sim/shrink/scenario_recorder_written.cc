@@ -44,6 +44,11 @@ Duration ScenarioRecorder::CalmDelay() const {
 void ScenarioRecorder::CopyActions(Plan& plan) const {
   for (size_t i = 0; i < plan_.actions.size(); ++i) {
     Action action = plan_.actions[i];
+    if (action.when.IsAimed()) {
+      const auto due = aimed_at_.find(i);
+      if (due == aimed_at_.end() || due->second >= plan_.heal_at) continue;
+      action.when = {.at = due->second, .after = {}};
+    }
     if (Ask* ask = std::get_if<Ask>(&action.body)) {
       const auto asked = asked_.find(ask->request);
       // It may have waited for a node that was busy, and will again. A client
@@ -216,6 +221,7 @@ Scenario ScenarioRecorder::Written(const Tape& tape, Time end) {
   plan.disk = DiskPlan();
   plan.disk.discards = plan_.disk.discards;
   plan.disk.damaged_values_per_mille = plan_.disk.damaged_values_per_mille;
+  plan.disk.sheds_when_full = plan_.disk.sheds_when_full;
   plan.disk.bytes = true;
   plan.disk.damages_tail = true;
   plan.crash = CrashPlan();

@@ -145,7 +145,12 @@ class Requester : public Connected {
       if (IsAsleep()) return;
       // With slices of one key, a long range may take longer than the timeout.
       const bool is_arriving = now() < stream_->busy_until + 100 * kMillisecond;
-      if (cluster_.running_since[call_.node] <= call_.sent_at &&
+      // So may a hash that reads each of many cold values once.
+      const bool is_reading =
+          stream_->cold_reads * kMillisecond > call_.timeout / 2 &&
+          cluster_.endpoints.contains(call_.node) &&
+          std::cmp_less_equal(stream_->cold_reads, endpoint().revision());
+      if (!is_reading && cluster_.running_since[call_.node] <= call_.sent_at &&
           !endpoint().IsOverloaded() && !endpoint().AwaitsRepair() &&
           !is_arriving &&
           !(Sorts(call_.request) &&

@@ -118,6 +118,7 @@ class Nodes {
   void Apply(const Crash& crash);
   void Apply(const LoseDisk& lost);
   void Apply(const FullDisk& full);
+  void Apply(const FreeSpace& request);
   void Apply(const Pause& pause);
   void Apply(const ClockJump& jump);
   // Of the first of these nodes that holds some value, in which a bit flips.

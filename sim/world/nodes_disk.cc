@@ -67,7 +67,22 @@ void Nodes::RefuseRecords(NodeId node) {
   run_.Count(FaultName::kFullDisk);
   const Token first = host.disk.Refuse();
   host.held.Refuse(first);
+  const bool was_making_room = host.replica->IsMakingRoom();
   Step(node, PersistFailed{first, "the disk is full"});
+  // As in node/run/driver.cc.
+  if (run_.plan.disk.sheds_when_full && CanFreeSpace(run_.plan.config.mode) &&
+      !was_making_room && host.replica != nullptr &&
+      host.replica->IsMakingRoom())
+    Apply(FreeSpace{.node = node, .sheds = true});
+}
+
+void Nodes::Apply(const FreeSpace& request) {
+  if (!TellTime(request.node)) return;
+  run_.Count(FaultName::kFreeSpace);
+  StepNow(request.node,
+          request.sheds
+              ? LoadFailed{LoadFailed::kShortOfSpace, "the disk is nearly full"}
+              : LoadFailed{LoadFailed::kFreeSpace, "it would free disk space"});
 }
 
 void Nodes::ScheduleFsync(NodeId node) {

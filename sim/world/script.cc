@@ -28,6 +28,7 @@ uint8_t KindOf(const Condition& condition) {
       return static_cast<uint8_t>(condition.record);
     case Condition::What::kDelivered:
     case Condition::What::kLeads:
+    case Condition::What::kRareStep:
       return 0;
   }
   return 0;
@@ -46,6 +47,7 @@ Script::Script(RunState* run)
   const std::vector<Action>& actions = run_.plan.actions;
   for (size_t i = 0; i < actions.size(); ++i) {
     const When& when = actions[i].when;
+    if (when.IsAimed()) rare_steps_.emplace();
     if (when.after.has_value()) {
       const Condition& after = *when.after;
       waiting_.push_back(
@@ -83,6 +85,10 @@ void Script::HearStep(NodeId node, const Event& event, const Effects& effects,
     }
   }
   if (waiting_.empty()) return;
+  if (rare_steps_.has_value() && !run_.healed) {
+    if (const auto step = rare_steps_->Note(node, event, effects))
+      MeetRareStep(node, *step);
+  }
   if (const Receive* receive = std::get_if<Receive>(&event)) {
     Meet(Condition::What::kReceived, node,
          static_cast<uint8_t>(receive->message.kind),
@@ -105,13 +111,9 @@ void Script::HearStep(NodeId node, const Event& event, const Effects& effects,
   }
 }
 
-void Script::Meet(Condition::What what, NodeId node, uint8_t kind,
-                  const InstanceId& instance) {
-  const auto is_met = [&, is = WhatOf(what, node, kind)](const Waiting& one) {
-    return one.what == is &&
-           (one.instance.seq == Seq(0) || one.instance == instance);
-  };
-  if (std::none_of(waiting_.begin(), waiting_.end(), is_met)) return;
+template <typename IsMet>
+bool Script::Schedule(IsMet is_met) {
+  if (std::none_of(waiting_.begin(), waiting_.end(), is_met)) return false;
   for (const Waiting& one : waiting_) {
     if (!is_met(one)) continue;
     const When& when = run_.plan.actions[one.action].when;
@@ -119,6 +121,24 @@ void Script::Meet(Condition::What what, NodeId node, uint8_t kind,
                      NodeId(), NodeId(), one.action);
   }
   std::erase_if(waiting_, is_met);
+  return true;
+}
+
+void Script::Meet(Condition::What what, NodeId node, uint8_t kind,
+                  const InstanceId& instance) {
+  const auto is_met = [&, is = WhatOf(what, node, kind)](const Waiting& one) {
+    return one.what == is &&
+           (one.instance.seq == Seq(0) || one.instance == instance);
+  };
+  Schedule(is_met);
+}
+
+void Script::MeetRareStep(NodeId node, const RareStep& step) {
+  const auto is_met = [&](const Waiting& one) {
+    return one.what == WhatOf(Condition::What::kRareStep, node, 0) &&
+           step.IsSelectedBy(run_.plan.actions[one.action].when.after->aim);
+  };
+  if (Schedule(is_met)) run_.Count(FaultName::kAimedFault);
 }
 
 void Script::HearReply(const Reply& reply) {

@@ -25,6 +25,7 @@
 #include "core/record.h"
 #include "core/store/lineage.h"
 #include "core/types.h"
+#include "sim/observe/rare_steps.h"
 #include "sim/plan/action.h"
 #include "sim/world/agenda.h"
 #include "sim/world/run_state.h"
@@ -80,6 +81,11 @@ class Script {
     size_t action = 0;
   };
 
+  void MeetRareStep(NodeId node, const RareStep& step);
+  // Puts these actions on the agenda. Returns whether there are any.
+  template <typename IsMet>
+  bool Schedule(IsMet is_met);
+
   RunState& run_;
   // Indices of actions that have a time, in that order.
   std::vector<size_t> timed_;
@@ -87,6 +93,7 @@ class Script {
   Time next_at_ = kNever;
   Time last_ask_;
   std::vector<Waiting> waiting_;
+  std::optional<RareSteps> rare_steps_;  // Only if an action waits for one.
   std::map<RequestId, Dot> tokens_;
   std::map<RequestId, uint64_t> versions_;  // Told by reads.
   Revision revision_ = 0;                   // The latest that was told.

@@ -36,6 +36,8 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kAction: {
       const ActionBody& body = run_.plan.actions[entry.number].body;
       if (const auto* heir = std::get_if<HandOver>(&body)) return heir->asked;
+      if (const auto* request = std::get_if<FreeSpace>(&body))
+        return request->node;
       const Ask* ask = std::get_if<Ask>(&body);
       return ask == nullptr ? kNobody : ask->node;
     }

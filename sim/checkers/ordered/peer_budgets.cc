@@ -97,8 +97,10 @@ std::string PeerBudgets::Process::CheckRetention(const Event& event,
   }
   const ordered::Inspector engine(replica.replicator());
   const sequence::Log& log = engine.log();
-  if (effects.delivered.empty() || engine.stable_checkpoint() <= log.base())
-    return "";
+  // A node compacts its log when it begins to apply a write.
+  const bool begins = !std::exchange(is_applying_, replica.IsApplying()) &&
+                      (is_applying_ || !effects.delivered.empty());
+  if (!begins || engine.stable_checkpoint() <= log.base()) return "";
   offsets_.erase(offsets_.begin(),
                  offsets_.lower_bound(log.RecordOf(log.base() + 1)));
   const uint64_t bound =

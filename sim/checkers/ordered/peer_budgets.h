@@ -55,6 +55,7 @@ class PeerBudgets final : public StateChecker {
     uint64_t written_ = 0;
     uint64_t durable_ = 0;
     uint64_t largest_ = 0;
+    bool is_applying_ = false;
   };
 
   std::map<NodeId, Process> processes_;
