@@ -28,7 +28,9 @@ def _command(path, header):
     return ["clang-tidy", "--quiet", "--header-filter=" + header, path, "--", "-xc++"]
 
 def _flags(ctx):
-    return ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + [
+    escaped = getattr(ctx.rule.attr, "local_defines", [])
+    defines = ["-D" + each.replace("\\", "") for each in escaped]
+    return defines + ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + [
         "-iquote.",
         "-iquote" + ctx.bin_dir.path,
         "-w",  # The compiler's own warnings are the build's affair.

@@ -7,15 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/members.h"
-#include "net/codec/frame.h"
 
 namespace distdb::node_sim {
 namespace {
 
 size_t HashOf(const Message& message) {
-  std::string bytes;
-  AppendMessage(message, bytes);
-  return std::hash<std::string>()(bytes);
+  return std::hash<std::string>()(EncodeUnobserved(message));
 }
 
 // A node that is removed without a successor keeps its links for a moment, to learn of that.
@@ -28,11 +25,7 @@ bool KnowsReplaced(const Replica& replica, NodeId id, const Node& node) {
 }  // namespace
 
 Authenticity::Authenticity(const Cluster& cluster, Story* story)
-    : cluster_(cluster), story_(*story) {
-  ObserveSteps(this);
-}
-
-Authenticity::~Authenticity() { ObserveSteps(nullptr); }
+    : cluster_(cluster), story_(*story) {}
 
 const Node* Authenticity::Caller() const {
   return cluster_.Find(host::Host::Current()->self());
@@ -59,7 +52,8 @@ void Authenticity::BeforeStep(const Replica& replica, const Event& event) {
                          MessageKindName(receive->message.kind)));
 }
 
-void Authenticity::AfterStep(const Effects& effects) {
+void Authenticity::AfterStep(const Replica& /*replica*/, const Event& /*event*/,
+                             const Effects& effects) {
   for (const auto* const all : {&effects.send, &effects.send_after_persist}) {
     for (const Envelope& envelope : *all)
       sent_[Caller()].insert(HashOf(envelope.message));

@@ -18,13 +18,11 @@ class Authenticity : private StepObserver {
  public:
   // Both arguments outlive it. It is made before the nodes start.
   Authenticity(const Cluster& cluster, Story* story);
-  ~Authenticity() override;
-  Authenticity(const Authenticity&) = delete;
-  Authenticity& operator=(const Authenticity&) = delete;
 
  private:
   void BeforeStep(const Replica& replica, const Event& event) override;
-  void AfterStep(const Effects& effects) override;
+  void AfterStep(const Replica& replica, const Event& event,
+                 const Effects& effects) override;
   // Null if the calling process is no node of the cluster.
   const Node* Caller() const;
 

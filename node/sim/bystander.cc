@@ -40,6 +40,8 @@ class Bystander {
       access.user = "bystander";
       access.password = "secret";
     }
+    // An earlier FLUSHDB, which this node has yet to apply, would cancel the watch.
+    Persist(plan_, [&] { return Change("kv/range", R"({"key":"dw=="})"); });
     own_.emplace(access);
     const bool is_watching =
         Persist(plan_, [&] { return own_->Call("watch", WatchOf("w")).ok(); });

@@ -316,12 +316,12 @@ void Cluster::Supervise(Node& node) {
     node.may_fail |= disk.failed_syncs + disk.failed_reads > failures ||
                      (absl::StrContains(output, "No space left on device") &&
                       !absl::StrContains(output, "serving clients"));
-    story_.Expect(Property::kCrash,
-                  node.is_byzantine || (status == host::kReexecuted
-                                            ? node.may_start_over
-                                            : node.may_fail || node.is_leaving),
-                  absl::StrCat(node.name(), " exited without a cause: ",
-                               LastLineOf(*node.process)));
+    story_.Expect(
+        Property::kCrash,
+        node.is_byzantine ||
+            (status != host::kReexecuted && (node.may_fail || node.is_leaving)),
+        absl::StrCat(node.name(),
+                     " exited without a cause: ", LastLineOf(*node.process)));
     if (node.is_leaving && !node.may_fail) return;
   }
 }

@@ -54,7 +54,6 @@ struct Node {
   bool is_lost = false;   // It stays down, or its disk stays full, to the end.
   int holds = 0;          // It is not started while there are any.
   bool may_fail = false;  // A fault gives its process a cause to exit.
-  bool may_start_over = false;  // It may delete its log.
   bool is_told_to_stop = false;
   bool has_had_stuck_disk = false;  // A full or a hung one.
   bool is_corrupted = false;        // If it refuses its log, that is removed.

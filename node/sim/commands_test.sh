@@ -29,6 +29,11 @@ echo 'cluster_client answer=5' >"$TEST_TMPDIR/tape"
 told=$("$sim" replay --tape="$TEST_TMPDIR/tape" --check) || fail "$told"
 [[ $told == *'faults and procedures: none'* ]] || fail "$told"
 
+# These decisions add paused writes, bulk keys and an audit.
+printf 'cluster_setting nth=%d answer=%d\n' 300 2 301 1 302 1 >"$TEST_TMPDIR/audit"
+told=$("$sim" replay --tape="$TEST_TMPDIR/audit" --mode=raft --nodes=1 --check) || fail "$told"
+[[ $told == *'writes pause'*'audits node 1'*'distdb undo --prefix=many/'* ]] || fail "$told"
+
 refuses() { # TEXT ARGUMENTS...
   local told
   told=$("$sim" "${@:2}" 2>&1)

@@ -6,9 +6,11 @@
 #include <cstdlib>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "google/protobuf/util/json_util.h"
 #include "node/etcd/json.h"
 #include "node/etcd/rpc.pb.h"
 
@@ -31,7 +33,69 @@ int NumberAfter(const std::string& text, const std::string& mark) {
                                  : std::atoi(text.c_str() + at + mark.size());
 }
 
+std::string Listed(const auto& all) {
+  constexpr size_t kListedMax = 30;
+  std::string text;
+  for (size_t i = 0; i < std::min(all.size(), kListedMax); ++i)
+    absl::StrAppend(&text, i == 0 ? "" : " ", Quoted(all[i]));
+  return all.size() > kListedMax ? text + " …" : text;
+}
+
 }  // namespace
+
+std::string Quoted(const std::string& bytes) {
+  constexpr size_t kShownMax = 32;
+  std::string text = absl::CHexEscape(bytes.substr(0, kShownMax));
+  if (text.empty() || absl::StrContains(text, ' ')) text = '"' + text + '"';
+  return bytes.size() <= kShownMax
+             ? text
+             : absl::StrCat(text, "…(", bytes.size(), " bytes)");
+}
+
+std::string Quoted(const std::vector<std::string>& words) {
+  return Listed(words);
+}
+
+std::string Quoted(const RespValue& reply) {
+  switch (reply.type) {
+    case RespType::kSimple:
+      return "+" + reply.text;
+    case RespType::kError:
+      return "(error) " + reply.text;
+    case RespType::kInteger:
+      return absl::StrCat(":", reply.integer);
+    case RespType::kBulk:
+      return Quoted(reply.text);
+    case RespType::kArray:
+      return "[" + Listed(reply.elements) + "]";
+    case RespType::kNil:
+      break;
+  }
+  return "(nil)";
+}
+
+bool WriteAll(Stream& stream, absl::string_view bytes, Time deadline) {
+  while (!bytes.empty()) {
+    const absl::StatusOr<Transfer> written = stream.Write(bytes);
+    if (!written.ok() ||
+        (written->bytes == 0 &&
+         !AwaitReady(stream.socket().get(), POLLOUT, deadline)))
+      return false;
+    bytes.remove_prefix(written->bytes);
+  }
+  return true;
+}
+
+bool ReadSome(Stream& stream, std::string& to, Time deadline) {
+  char bytes[32 << 10];
+  do {
+    const absl::StatusOr<Transfer> read = stream.Read(bytes, sizeof(bytes));
+    if (!read.ok() || read->closed) return false;
+    to.append(bytes, read->bytes);
+    if (read->bytes > 0) return true;
+  } while (AwaitReady(stream.socket().get(), POLLIN, deadline));
+  return false;
+}
 
 bool AwaitReady(int fd, int16_t events, Time deadline) {
   pollfd one{.fd = fd, .events = events};
@@ -40,9 +104,10 @@ bool AwaitReady(int fd, int16_t events, Time deadline) {
               static_cast<int>((deadline - Now()) / kMillisecond) + 1) > 0;
 }
 
-// etcd reports a timeout as Unavailable.
+// etcd reports a timeout as Unavailable. The other error has lost only its response.
 absl::Status EtcdError(int code, absl::string_view why) {
-  return absl::StrContains(why, "timed out")
+  return absl::StrContains(why, "timed out") ||
+                 absl::StrContains(why, "the request was applied")
              ? absl::DeadlineExceededError(why)
              : absl::Status(static_cast<absl::StatusCode>(code), why);
 }
@@ -112,7 +177,7 @@ absl::Status EtcdConnection::Break() {
 }
 
 absl::Status EtcdConnection::Connect() {
-  if (grpc_ != nullptr || stream_ != nullptr) return absl::OkStatus();
+  if (is_connected()) return absl::OkStatus();
   const bool is_http2 = transport_ != Transport::kJson;
   auto stream = Dial(access_.http, is_http2 ? access_.http2_tls : access_.tls);
   if (!stream.ok()) return stream.status();
@@ -129,7 +194,12 @@ absl::Status EtcdConnection::Call(absl::string_view name,
                                   const EtcdMessage& request,
                                   EtcdMessage* response) {
   const absl::Status opened = Open(name, request);
-  return opened.ok() ? Next(response, kCallTimeout) : opened;
+  absl::Status status = opened.ok() ? Next(response, kCallTimeout) : opened;
+  // A large response comes in chunks, of which the last is still unread.
+  if (stream_ != nullptr && !content_length_.has_value() &&
+      !FindEtcdMethod(name).value()->rpc->server_streaming())
+    Close();
+  return status;
 }
 
 absl::Status EtcdConnection::Open(absl::string_view name,
@@ -193,27 +263,9 @@ absl::Status EtcdConnection::SendHttp(absl::string_view head,
       head, " HTTP/1.1\r\nHost: ", access_.http.host,
       "\r\nContent-Length: ", body.size(),
       token_.empty() ? "" : "\r\nAuthorization: ", token_, "\r\n\r\n", body);
-  const Time deadline = Now() + kCallTimeout;
-  for (absl::string_view rest = all; !rest.empty();) {
-    const absl::StatusOr<Transfer> written = stream_->Write(rest);
-    if (!written.ok() ||
-        (written->bytes == 0 && !AwaitReady(fd_, POLLOUT, deadline)))
-      return Break();
-    rest.remove_prefix(written->bytes);
-  }
+  if (!WriteAll(*stream_, all, Now() + kCallTimeout)) return Break();
   http_status_ = 0;
   return absl::OkStatus();
-}
-
-bool EtcdConnection::ReadMore(Time deadline) {
-  char bytes[32 << 10];
-  do {
-    const absl::StatusOr<Transfer> read = stream_->Read(bytes, sizeof(bytes));
-    if (!read.ok() || read->closed) return false;
-    received_.append(bytes, read->bytes);
-    if (read->bytes > 0) return true;
-  } while (AwaitReady(fd_, POLLIN, deadline));
-  return false;
 }
 
 absl::StatusOr<std::string> EtcdConnection::ReadHttp(Time deadline) {
@@ -223,7 +275,7 @@ absl::StatusOr<std::string> EtcdConnection::ReadHttp(Time deadline) {
     while (received_.size() < from ||
            (at = received_.find(end.data(), from, end.size())) ==
                std::string::npos) {
-      if (!ReadMore(deadline)) return std::nullopt;
+      if (!ReadSome(*stream_, received_, deadline)) return std::nullopt;
     }
     std::string taken = received_.substr(0, at);
     received_.erase(0, at + end.size());
@@ -283,13 +335,18 @@ absl::Status EtcdConnection::Next(EtcdMessage* response, Duration patience) {
   if (http_status_ != 200 || absl::StartsWith(line, "{\"error\"")) {
     if (stream_ != nullptr && !content_length_.has_value())
       Break().IgnoreError();
-    return EtcdError(std::max(NumberAfter(line, "code\":"), 2), line);
+    return EtcdError(std::max(NumberAfter(line, "code\":"), 2),
+                     absl::StripTrailingAsciiWhitespace(line));
   }
-  absl::string_view json = line;
+  absl::string_view json = absl::StripTrailingAsciiWhitespace(line);
   if (absl::ConsumePrefix(&json, "{\"result\":")) json.remove_suffix(1);
   if (response == nullptr) return absl::OkStatus();
   response->Clear();
-  return FromJson(json, *response);
+  // This parser is not the node's own.
+  const auto parsed =
+      google::protobuf::util::JsonStringToMessage(std::string(json), response);
+  return parsed.ok() ? absl::OkStatus()
+                     : absl::DataLossError(parsed.ToString());
 }
 
 bool EtcdConnection::AwaitHttp2(

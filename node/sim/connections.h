@@ -38,6 +38,15 @@ bool AwaitReady(int fd, int16_t events, Time deadline);
 absl::StatusOr<std::unique_ptr<Stream>> Dial(const Endpoint& endpoint,
                                              const ClientTls& tls);
 
+// Both return false if the connection ends or the deadline passes. ReadSome appends to `to`.
+bool WriteAll(Stream& stream, absl::string_view bytes, Time deadline);
+bool ReadSome(Stream& stream, std::string& to, Time deadline);
+
+// For messages. Long texts and lists are cut short.
+std::string Quoted(const std::string& bytes);
+std::string Quoted(const std::vector<std::string>& words);
+std::string Quoted(const RespValue& reply);
+
 class RedisConnection {
  public:
   using Words = std::vector<std::string>;
@@ -48,6 +57,7 @@ class RedisConnection {
   std::vector<RespValue> CallAll(const std::vector<Words>& requests);
   RespValue Call(Words words) { return CallAll({std::move(words)})[0]; }
   absl::Status Connect();
+  void Close() { client_.reset(); }
 
  private:
   Access access_;
@@ -68,6 +78,9 @@ class EtcdConnection {
   // Authenticates, unless it has a token already. Without a password the token is empty.
   absl::StatusOr<std::string> Token();
   void Close() { Break().IgnoreError(); }
+  // HTTP/1 can end a stream only with its connection.
+  void EndStream() { transport_ == Transport::kJson ? Close() : Cancel(); }
+  bool is_connected() const { return grpc_ != nullptr || stream_ != nullptr; }
   // The HTTP status of a page, or 0. Requires HTTP/1.
   int Get(absl::string_view path, std::string* body = nullptr);
 
@@ -88,7 +101,6 @@ class EtcdConnection {
   absl::Status SendHttp(absl::string_view head, absl::string_view body);
   // The next response, or the next chunk of one.
   absl::StatusOr<std::string> ReadHttp(Time deadline);
-  bool ReadMore(Time deadline);
   // Until `has_come`, or the call is over. False: the connection is broken.
   bool AwaitHttp2(
       Time deadline,

@@ -10,6 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "google/protobuf/descriptor.h"
 #include "node/etcd/methods.h"
+#include "node/sim/etcd_wire.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -20,20 +21,11 @@ using google::protobuf::FieldDescriptor;
 // $k is a key, $v a value, $n a number, $t a time, $p a pattern and $s a script. A bar offers a
 // choice, and a comma joins words.
 constexpr absl::string_view kCommands[] = {
-    "GET|EXISTS|TOUCH|STRLEN|TYPE|TTL|PTTL|EXPIRETIME|PEXPIRETIME "
-    "$k",
-    "DEL|UNLINK|MGET|EXISTS|RENAME|RENAMENX|WATCH $k $k",
-    "PERSIST|GETDEL|INCR|DECR|DISTDB.DELETE $k",
-    "GETRANGE|SUBSTR $k $n $n",
-    "SET $k $v",
-    "SET $k $v NX|XX|GET|KEEPTTL|EX,$n|PX,$n|EXAT,$t|PXAT,$t",
-    "SET $k $v NX|XX|GET GET|KEEPTTL|PX,$n",
-    "SETEX|PSETEX|SETRANGE $k $n $v",
-    "SETNX|GETSET|APPEND|DISTDB.PUT $k $v",
-    "MSET|MSETNX $k $v $k $v",
-    "GETEX $k PERSIST|EX,$n|PX,$n|EXAT,$t|PXAT,$t",
-    "INCRBY|DECRBY|INCRBYFLOAT|EXPIRE|PEXPIRE $k $n",
-    "EXPIRE|PEXPIRE|EXPIREAT|PEXPIREAT $k $n|$t NX|XX|GT|LT",
+    "WATCH|RENAME|DISTDB.DELETE $k $k",
+    "GETRANGE $k $n $n",
+    "SET|DISTDB.PUT $k $v EX,$n|PX,$n|EXAT,$t|PXAT,$t",
+    "SETRANGE $k $n $v",
+    "INCRBY|EXPIRE|PEXPIRE|EXPIREAT $k $n|$t",
     "KEYS $p",
     "SCAN 0|0|$n COUNT,$n|MATCH,$p|TYPE,string",
     "DBSIZE|RANDOMKEY|ROLE|TIME|PING|UNWATCH|DISCARD|EXEC|COMMAND|"
@@ -221,6 +213,32 @@ absl::Status ExploreRedis(Dice& dice, RedisConnection& redis) {
              : absl::OkStatus();
 }
 
+void ReadLocally(Dice dice, const Access& access) {
+  const etcd::Range range{.keys = {"c", "d"}};
+  if (dice.OneIn(6)) {
+    EtcdConnection(access, Transport::kJson)
+        .Get(dice.OneOf({"/status", "/metrics"}));
+  } else if (dice.OneIn(2)) {
+    RedisConnection(access).Call(dice.OneOf<RedisConnection::Words>(
+        {{"DISTDB.GET", "c", "STALE"},
+         {"DISTDB.LIST", "c", "", "9", "STALE"},
+         {"DBSIZE"},
+         {"INFO"},
+         {"RANDOMKEY"},
+         {"EVAL", "return redis.call('GET', 'c')", "0"}}));
+  } else if (EtcdConnection etcd(access, AnyTransport(dice)); dice.OneIn(4)) {
+    etcd.Call("watch", ToWire({.keys = range.keys})).IgnoreError();
+  } else {
+    CallEtcd(
+        etcd,
+        dice.OneOf<service::Request>(
+            {service::Read{range, /*serializable=*/true},
+             service::Transact{{.success = {{range}}}, /*serializable=*/true},
+             service::HashKv()}))
+        .IgnoreError();
+  }
+}
+
 absl::Status ExploreEtcd(Dice& dice, EtcdConnection& etcd) {
   constexpr Duration kWait = 500 * kMillisecond;
   const bool is_grpc = etcd.transport() == Transport::kGrpc;
@@ -243,7 +261,7 @@ absl::Status ExploreEtcd(Dice& dice, EtcdConnection& etcd) {
       if (is_grpc && method.rpc->client_streaming()) etcd.Say(*any_request());
       status = etcd.Next(nullptr, kWait);
     }
-    etcd.transport() == Transport::kJson ? etcd.Close() : etcd.Cancel();
+    etcd.EndStream();
   }
   return MayTakeEffect(status) ? status : absl::OkStatus();
 }

@@ -1,4 +1,4 @@
-// Clients that send any request of an API, with odd arguments, on keys that begin with x.
+// Clients that send administrative requests, and extreme arguments for keys that begin with x.
 //
 // Their replies are not judged. But no node may crash or diverge, and no other client may notice.
 
@@ -14,6 +14,8 @@ namespace distdb::node_sim {
 // Each sends a few requests, and fails only if they get no reply.
 absl::Status ExploreRedis(Dice& dice, RedisConnection& redis);
 absl::Status ExploreEtcd(Dice& dice, EtcdConnection& etcd);
+// Sends one read, mostly a local one. The store aborts if that sees a half-applied write.
+void ReadLocally(Dice dice, const Access& access);
 
 }  // namespace distdb::node_sim
 

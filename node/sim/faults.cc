@@ -57,9 +57,26 @@ void Faults::Start() {
     injectors_.push_back(
         &host_.Spawn(host_.self().machine, "fault", [this, &action] {
           host_.Sleep(std::max<Duration>(action.at - host_.now(), 0));
-          Inject(action, action.act == Act::kByzantine ? byzantine_ : nullptr);
+          Inject(action, AwaitTarget(action));
           return 0;
         }));
+  }
+}
+
+Node* Faults::AwaitTarget(const Action& action) {
+  switch (action.act) {
+    case Act::kByzantine:
+      return byzantine_;
+    case Act::kCrash:
+    case Act::kCrashAtCall:
+    case Act::kPowerFailure:
+    case Act::kIsolation:
+    case Act::kCutLink:
+      if (!Dice(plan_.seed).For("aim").OneIn(2)) return nullptr;
+      return trigger_.Await(action.dice.For("aim").Next(),
+                            Time(plan_.heals_at.value() - action.length));
+    default:
+      return nullptr;
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include "absl/strings/string_view.h"
 #include "node/sim/cluster.h"
+#include "node/sim/fault_trigger.h"
 #include "node/sim/frame_adversary.h"
 #include "node/sim/plan.h"
 #include "node/sim/story.h"
@@ -38,6 +39,8 @@ class Faults {
   bool HasWrites() const {
     return workload_ != nullptr && workload_->has_written();
   }
+  // In some seeds, a crash or a cut waits here for a rare step. Null: any node will do.
+  Node* AwaitTarget(const Action& action);
   // Without a target it picks a node.
   void Inject(Action action, Node* target);
   void Tell(const Action& action, const Node& node, absl::string_view what);
@@ -61,6 +64,7 @@ class Faults {
   Cluster& cluster_;
   host::Host& host_;
   Story& story_;
+  FaultTrigger trigger_{&cluster_, &host_, &story_};
   Node* byzantine_ = nullptr;
   std::optional<FrameAdversary> adversary_;
   std::vector<host::Process*> injectors_;

@@ -144,11 +144,11 @@ void FillOneDiskAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
   const bool is_large = dice.OneIn(3);
   const bool misses_most = is_large && dice.OneIn(3);
   // Without stored values it has nothing to evict.
-  full.may_start_over = !is_large && HasShortValues(dice);
+  const bool is_short = !is_large && HasShortValues(dice);
   DataSet data(plan, server,
-               is_large              ? 120'000
-               : full.may_start_over ? kShortValueBytes
-                                     : 10'000,
+               is_large   ? 120'000
+               : is_short ? kShortValueBytes
+                          : 10'000,
                Own().one_disk, &story);
   Operator(plan, &cluster, &host, &story)
       .Insist({"retention", "--max_size=1GiB", "--max_age=24h"});

@@ -31,7 +31,7 @@ NodeConfig ConfigOf(const Cluster& cluster) {
 void Load::Start() {
   began_ = host_.now();
   LimitMachines();
-  ObserveSteps(this);
+  is_observing_ = true;
   const std::vector<Node*> servers = cluster_.Nodes(&Node::serves);
   const int count = 2 * static_cast<int>(servers.size());
   for (int i = 0; i < count; ++i) {
@@ -125,6 +125,7 @@ void Load::HoldLease(const Node& node) {
 }
 
 void Load::BeforeStep(const Replica& replica, const Event& /*event*/) {
+  if (!is_observing_) return;
   const Leadership now = replica.replicator().Leads().value_or(Leadership());
   if (!now.leader.has_value() || now.term <= term_) return;
   if (std::exchange(term_, now.term) == 0) return;
@@ -132,7 +133,9 @@ void Load::BeforeStep(const Replica& replica, const Event& /*event*/) {
                   " became the leader at ", TimeText(host_.now()));
 }
 
-void Load::AfterStep(const Effects& effects) {
+void Load::AfterStep(const Replica& /*replica*/, const Event& /*event*/,
+                     const Effects& effects) {
+  if (!is_observing_) return;
   for (const Delivery& each : effects.delivered) {
     if (committed_.emplace(each.position, each.instance).second)
       committed_bytes_ += each.payload.size();
@@ -153,8 +156,15 @@ Duration Load::RecoveryBound() const {
       plan_.load.attempts * (plan_.load.deadline + LoadPlan::kBackoffMax) +
       core.request_timeout;
   if (plan_.has_only_bursts()) return drained;
+  // In mode broadcast, nodes that are cut off acknowledge writes alone. Each has to take all those
+  // later, with the half of its capacity that the load leaves.
+  const Duration backlog =
+      plan_.mode != Mode::kBroadcast || plan_.actions.empty()
+          ? 0
+          : Between(plan_.actions.front().at, host_.now()).served * 2 *
+                kSecond / plan_.load.capacity;
   // A dead link is noticed and replaced. Then come three elections, whose timeouts double.
-  return drained +
+  return drained + backlog +
          (config.idle_timeout_ms() + config.handshake_timeout_ms()) *
              kMillisecond +
          (2 + 4 + 8) * core.raft.election_timeout;
@@ -203,7 +213,7 @@ void Load::AwaitRecoveryAndCheck() {
   if (plan_.has_log() && plan_.has_only_bursts()) CheckStability();
   CheckTraffic();
   for (host::Process* const process : processes_) host_.Kill(*process);
-  ObserveSteps(nullptr);
+  is_observing_ = false;
 }
 
 void Load::CheckStability() {

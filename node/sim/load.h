@@ -28,14 +28,15 @@ class Load final : private StepObserver {
   Load(const Plan& plan, Cluster* cluster, host::Host* host, Story* story)
       : plan_(plan), cluster_(*cluster), host_(*host), story_(*story) {}
 
-  // Requires that all nodes serve, and that nobody else observes their steps.
+  // Requires that all nodes serve.
   void Start();
   // Call it when the bursts and the transient faults have ended. It stops the load.
   void AwaitRecoveryAndCheck();
 
  private:
   void BeforeStep(const Replica& replica, const Event& event) override;
-  void AfterStep(const Effects& effects) override;
+  void AfterStep(const Replica& replica, const Event& event,
+                 const Effects& effects) override;
 
   void LimitMachines();
   void Spawn(std::function<void()> body);
@@ -54,6 +55,7 @@ class Load final : private StepObserver {
   Cluster& cluster_;
   host::Host& host_;
   Story& story_;
+  bool is_observing_ = false;
   std::deque<LoadClient> clients_;
   std::vector<host::Process*> processes_;
   Time began_;

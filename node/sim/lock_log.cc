@@ -42,7 +42,7 @@ bool Renew(EtcdConnection& etcd, int64_t lease) {
   etcdserverpb::LeaseKeepAliveResponse response;
   const bool is_answered =
       etcd.Call("lease/keepalive", request, &response).ok();
-  etcd.transport() == Transport::kJson ? etcd.Close() : etcd.Cancel();
+  etcd.EndStream();
   return is_answered && response.ttl() > 0;
 }
 

@@ -14,8 +14,11 @@
 #include "node/etcd/rpc.pb.h"
 #include "node/sim/bystander.h"
 #include "node/sim/connections.h"
+#include "node/sim/dialogue.h"
+#include "node/sim/dialogue_scripts.h"
 #include "node/sim/revocation.h"
 #include "node/sim/tls_clients.h"
+#include "node/sim/undo_check.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -103,8 +106,11 @@ void Operator::Carry(Act act) {
     }
     case Act::kBackup:
       return BackUp();
-    case Act::kUndo:
-      return Undo();
+    case Act::kUndo: {
+      const Node& server = cluster_.PickServer(dice_);
+      return UndoAndCheck(plan_, dice_.For("undo"), /*is_large=*/false, server,
+                          *this, *reference_, story_);
+    }
     case Act::kCompact:
       return Compact();
     case Act::kRenewal:
@@ -190,7 +196,7 @@ void Operator::ExpectPrinted(const Words& words, absl::string_view text) {
 }
 
 void Operator::PutAndDelete() {
-  const std::string key = absl::StrCat("note-", ++files_);
+  const std::string key = absl::StrCat("note-", story_.NewNumber());
   if (Run({"put", key, "written"}).status != 0) return;
   ExpectPrinted({"get", key}, "written");
   if (Run({"delete", key}).status != 0) return;
@@ -332,10 +338,21 @@ void Operator::AwaitFaultsOf(const Node& held) {
 }
 
 void Operator::BackUp() {
-  const std::string file = absl::StrCat("backup-", ++files_);
+  const std::string file = absl::StrCat("backup-", story_.NewNumber());
   Words words{"backup", file};
   if (dice_.OneIn(3)) words.push_back("--format=etcd");
-  const bool is_complete = Run(words, /*may_kill=*/true).status == 0;
+  const size_t entries = reference_->entries();
+  host::Process& writer = host_.Spawn(host_.self().machine, "writer",
+                                      [this, dice = dice_.For("writer")] {
+                                        // Only a backup of several pages meets writes.
+                                        if (plan_.has_bulk && plan_.has_log())
+                                          InterleaveWrites(dice);
+                                        return 0;
+                                      });
+  const bool is_complete =
+      Run(words, /*may_kill=*/host_.now() < plan_.heals_at).status == 0;
+  host_.Kill(writer);
+  if (is_complete) CheckBackup(file, entries);
   const host::Process& check =
       cluster_.StartLocalCommand({"restore", file, "--dry_run"});
   host_.AwaitEnd(check);
@@ -343,42 +360,48 @@ void Operator::BackUp() {
                 "a backup has succeeded, but cannot be read");
 }
 
-void Operator::InsistOnBackup(const Words& words) {
-  // It may be killed after it has given the complete file its name.
-  Insist(words, [&] { return std::filesystem::exists(words[1]); });
+void Operator::InterleaveWrites(Dice dice) {
+  constexpr int kWritesMax = 40;
+  RedisConnection redis(cluster_.PickServer(dice).access);
+  for (int i = 0; i < kWritesMax; ++i) {
+    host_.Sleep(
+        dice.Within(4 * (plan_.network.latency + plan_.network.jitter)));
+    SignalCommand(SIGSTOP);
+    // These sort before and after the bulk keys.
+    const std::string key = absl::StrCat("a", i);
+    const std::string last = absl::StrCat("a", i - 1);
+    const RespValue reply =
+        redis.CallAll({{"MSET", key, key, "z", key},
+                       dice.OneOf<Words>({{"DEL", last},
+                                          {"EXPIRE", last, "100000"},
+                                          {"RENAME", last, "a"}})})[0];
+    SignalCommand(SIGCONT);
+    if (!StatusOf(reply).ok()) return;
+  }
 }
 
-void Operator::Undo() {
-  const std::string prefix = absl::StrCat("undo-", ++files_, "/");
-  EtcdConnection etcd(cluster_.PickServer(dice_).access);
-  const int64_t good = Put(etcd, prefix + "a", "good");
-  // A write that has failed may still take effect, also after the undo.
-  if (good == 0 || Put(etcd, prefix + "a", "bad") == 0 ||
-      Put(etcd, prefix + "b", "bad") == 0)
+void Operator::CheckBackup(const std::string& file, size_t entries) {
+  const std::string& output = command_->output;
+  if (!plan_.has_log() ||
+      absl::StrContains(output, "not known to be committed"))
     return;
-  const Words words{"undo", "--prefix=" + prefix,
-                    absl::StrCat("--to_revision=", good), "--yes"};
-  const host::Process* undo = nullptr;
-  int tries = 0;
-  // Full memory compacts the history.
-  const bool has_ended = Persist(plan_, [&] {
-    undo = &Run(words, /*may_kill=*/++tries <= 3);
-    return undo->status == 0 ||
-           absl::StrContains(LastLineOf(*undo), "compacted");
-  });
-  story_.Expect(Property::kLiveness, has_ended,
-                "the command undo never succeeds: " + LastLineOf(*undo));
-  if (undo->status != 0) return;
-  RespValue found;
-  const bool has_answer = Persist(plan_, [&] {
-    found = RedisConnection(cluster_.PickServer(dice_).access)
-                .Call({"MGET", prefix + "a", prefix + "b"});
-    return StatusOf(found).ok();
-  });
-  story_.Expect(Own().commands,
-                has_answer && found.elements[0].text == "good" &&
-                    found.elements[1].type == RespType::kNil,
-                "an undo has succeeded, but the keys are not as they were");
+  const bool may_lag =
+      plan_.Has(Act::kByzantine) ||
+      absl::StrContains(output, "may lack acknowledged writes");
+  const absl::StatusOr<Backup> backup = Backup::Read(file);
+  const std::string difference =
+      backup.ok() ? reference_->CompareBackup(*backup, may_lag ? 0 : entries)
+                  : ": " + backup.status().ToString();
+  story_.Expect(
+      Own().whole_state, difference.empty(),
+      "a backup holds no state that the cluster had meanwhile" + difference);
+}
+
+void Operator::InsistOnBackup(const Words& words) {
+  const size_t entries = reference_->entries();
+  // It may be killed after it has given the complete file its name.
+  Insist(words, [&] { return std::filesystem::exists(words[1]); });
+  CheckBackup(words[1], entries);
 }
 
 void Operator::Compact() {
@@ -427,8 +450,8 @@ void Operator::Reload() {
   std::string change = "clients_per_address_max: 900\n";
   Access access = node.access;
   if (adds_user) {
-    const host::Process& user =
-        cluster_.StartLocalCommand({"user", "reader", "--rights=read"});
+    const host::Process& user = cluster_.StartLocalCommand(
+        {"user", "reader", "--rights=read", "--keys=note*"});
     host_.AwaitEnd(user);
     change = "users {" + Between(user.output, "users {", '}') + "}";
     access.user = "reader";
@@ -453,6 +476,19 @@ void Operator::Reload() {
             return StatusOf(RedisConnection(access).Call({"GET", "note"})).ok();
           }),
       "a user cannot read after a reload");
+  if (adds_user) {
+    absl::Status status;
+    Persist(plan_, [&] {
+      status = Dialogue(node, AnyTransport(dice_),
+                        {{"@guest", access.user}, {"@secret", access.password}},
+                        &cluster_, &story_)
+                   .Run(kReaderScript);
+      return status.ok();
+    });
+    story_.Expect(
+        Own().dialogues, status.ok(),
+        absl::StrCat("a new user has wrong permissions: ", status.message()));
+  }
   cluster_.CopyConfig(node);
 }
 

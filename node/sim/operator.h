@@ -15,6 +15,7 @@
 #include "node/sim/cluster.h"
 #include "node/sim/epoch_changes.h"
 #include "node/sim/plan.h"
+#include "node/sim/reference.h"
 #include "node/sim/story.h"
 #include "sim/host/host.h"
 
@@ -30,9 +31,14 @@ class Operator {
  public:
   using Words = std::vector<std::string>;
 
-  // All arguments outlive it.
-  Operator(const Plan& plan, Cluster* cluster, host::Host* host, Story* story)
-      : plan_(plan), cluster_(*cluster), host_(*host), story_(*story) {}
+  // All arguments outlive it. Backups and undos require a `reference`.
+  Operator(const Plan& plan, Cluster* cluster, host::Host* host, Story* story,
+           Reference* reference = nullptr)
+      : plan_(plan),
+        cluster_(*cluster),
+        host_(*host),
+        story_(*story),
+        reference_(reference) {}
 
   // The late ones, or the others; but not the restore.
   void RunProcedures(bool has_healed);
@@ -49,6 +55,7 @@ class Operator {
   host::Machine& ProvideMachine(bool votes);
   void AwaitFaultsOf(const Node& held);
   void Add(bool votes);
+  void BackUp();
   void CheckEpochChanges() { epochs_.Check(); }
   // Each node whose certificate was renewed must come to serve the new one.
   void CheckCertificates();
@@ -64,8 +71,10 @@ class Operator {
   void LookAround();
   void Replace();
   void Remove();
-  void BackUp();
-  void Undo();
+  // Stops the running command again and again, and writes meanwhile.
+  void InterleaveWrites(Dice dice);
+  // Of the last command, which has begun after so many entries of the reference.
+  void CheckBackup(const std::string& file, size_t entries);
   void Compact();
   void RenewCertificate(const Node& node);
   void Move();
@@ -76,10 +85,10 @@ class Operator {
   Cluster& cluster_;
   host::Host& host_;
   Story& story_;
+  Reference* const reference_;
   EpochChanges epochs_{plan_, this, &cluster_, &host_, &story_};
   Dice dice_{0};
   host::Process* command_ = nullptr;  // The last one of Run.
-  int files_ = 0;                     // For their names, and those of keys.
   // Where a node is started for which a command has written the files, and whether it is to vote.
   host::Machine* next_machine_ = nullptr;
   bool next_votes_ = false;

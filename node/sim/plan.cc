@@ -26,6 +26,7 @@ constexpr uint64_t kActionsMax = 40;
 constexpr uint64_t kClientsMax = 5;
 constexpr Duration kActiveTime = 12 * kSecond;
 constexpr uint64_t kLoadOneIn = 8;
+constexpr uint64_t kBulkOneIn = 10;
 constexpr uint64_t kDiskCheckOneIn = 4;
 // Under load the faults begin later, when the cluster has a leader.
 constexpr Duration kWarmUp = 6 * kSecond;
@@ -122,7 +123,6 @@ void DrawSurroundings(Settings& draw, Plan& plan) {
 
 void DrawClients(sim::Chooser& chooser, Plan& plan) {
   using enum ClientPlan::Kind;
-  using enum Transport;
   for (uint64_t i = 0; i < kClientsMax; ++i) {
     const uint64_t answer = chooser.Choose(
         {.decision = Decision::kClusterClient, .occurrence = i}, kAnyAnswer);
@@ -135,8 +135,7 @@ void DrawClients(sim::Chooser& chooser, Plan& plan) {
                           kEtcdExplorer, kLockers})
             : dice.OneOf({kRedis, kRedis, kRedis, kEtcd, kEtcd, kSubscriber,
                           kRedisExplorer, kEtcdExplorer});
-    const Transport transport =
-        dice.OneOf({kGrpc, kGrpc, kJson, kJsonOverHttp2});
+    const Transport transport = AnyTransport(dice);
     plan.clients.push_back(
         {kind, transport,
          dice.OneOf<Duration>({200, 600, 1'500}) * kMillisecond, dice});
@@ -207,9 +206,8 @@ bool Fits(Act act, const Plan& plan) {
     case Act::kMove:
       return plan.layout != Plan::Layout::kLoopback && !plan.Has(act);
     case Act::kRevocation:
-      return !plan.Has(act) &&
-             (plan.layout == Plan::Layout::kOwnCertificates ||
-              (plan.has_log() && plan.endpoints == 0 && !has_first_format));
+      return !plan.Has(act) && (plan.layout == Plan::Layout::kOwnCertificates ||
+                                plan.has_replicated_users());
     default:
       return true;
   }
@@ -275,6 +273,9 @@ void DrawLoad(Settings& draw, Plan& plan) {
   }
   // Nothing else may take much of the capacity, which would then be unknown.
   plan.settings.erase("snapshot_log_bytes");
+  // The capacity presupposes that entries are pipelined.
+  if (plan.settings.contains("window") && plan.settings["window"] == "1")
+    plan.settings.erase("window");
   plan.settings.erase("record_file");
   plan.settings.erase("record_bytes");
   plan.settings["segment_bytes"] = "1048576";
@@ -341,6 +342,16 @@ void DrawDisks(sim::Chooser& chooser, Plan& plan) {
       .dice = dice};
 }
 
+void DrawLimits(sim::Chooser& chooser, Plan& plan) {
+  constexpr uint64_t kFirstOccurrence = 300;
+  if (plan.has_load()) return;
+  Settings draw(&chooser, kFirstOccurrence);
+  const auto apply_bytes = draw.OneOf<uint64_t>({0, 0, 100, 400});
+  if (plan.has_log()) plan.apply_bytes = apply_bytes;
+  plan.has_bulk = draw.Below(kBulkOneIn) == 1;
+  if (!plan.may_forge_values()) plan.audit = draw.Below(kAnyAnswer);
+}
+
 void Schedule(Plan& plan) {
   for (const Action& action : plan.actions) {
     if (!action.is_late())
@@ -397,7 +408,11 @@ std::vector<absl::string_view> ActNames() {
           "burst",
           "lost quorum",
           "node stays down",
-          "disk stays full"};
+          "disk stays full",
+          "paused write",
+          "half-applied write",
+          "bulk keys",
+          "audit"};
 }
 
 bool Plan::Has(Act act) const {
@@ -445,6 +460,7 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
     DrawLoadActions(chooser, draw, plan);
   }
   DrawDisks(chooser, plan);
+  DrawLimits(chooser, plan);
   Schedule(plan);
   return plan;
 }
@@ -496,7 +512,10 @@ std::string Describe(const Plan& plan) {
     absl::StrAppend(&text, " ", kClients[static_cast<size_t>(client.kind)],
                     ";");
   absl::StrAppend(&text, " ", plan.keys, " keys, with values of up to about ",
-                  plan.value_bytes_max, " bytes\n");
+                  plan.value_bytes_max, " bytes",
+                  plan.has_bulk ? "; bulk keys" : "",
+                  plan.apply_bytes > 0 ? "; writes pause" : "",
+                  plan.audit != 0 ? "; an audit\n" : "\n");
   constexpr const char* kNowait[] = {"works", "may return 0", "is unsupported"};
   absl::StrAppend(
       &text, "disks: ", plan.short_write_one_in == 0 ? "" : "short writes; ",

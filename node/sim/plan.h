@@ -77,6 +77,11 @@ enum class Act : uint8_t {
   kLostQuorum,
   kStaysDown,
   kStaysFull,
+  // These are only counted, too.
+  kPausedWrite,
+  kHalfAppliedWrite,
+  kBulk,
+  kAudit,
 };
 // By Act.
 std::vector<absl::string_view> ActNames();
@@ -93,6 +98,14 @@ struct Action {
 };
 
 enum class Transport : uint8_t { kGrpc, kJson, kJsonOverHttp2 };
+
+inline Transport AnyTransport(Dice& dice) {
+  using enum Transport;
+  return dice.OneOf({kGrpc, kGrpc, kJson, kJsonOverHttp2});
+}
+
+// See Plan::has_bulk.
+inline constexpr char kBulkPrefix[] = "many/";
 
 struct ClientPlan {
   // Those from kWatcher on need not be waited for.
@@ -145,6 +158,13 @@ struct Plan {
     return layout == Layout::kTlsHosts || layout == Layout::kTlsNames;
   }
   bool has_tls() const { return layout >= Layout::kTlsHosts || adds_tls; }
+  bool has_replicated_users() const {
+    return has_log() && endpoints == 0 && entry_format != kFirstEntryFormat;
+  }
+  // In mode bracha a Byzantine member may write what it likes.
+  bool may_forge_values() const {
+    return mode == Mode::kBracha && Has(Act::kByzantine);
+  }
   int founders() const { return voters - (is_grown ? 1 : 0); }
   bool Has(Act act) const;
   bool has_load() const { return load.capacity > 0; }
@@ -177,6 +197,11 @@ struct Plan {
   int64_t drift_ppm_max = 0;
   uint32_t keys = 1;
   size_t value_bytes_max = 0;
+  // A client writes enough keys to fill the pages and slices of reads, backups and undos.
+  bool has_bulk = false;
+  // At most this much of its slice is left when a log entry is applied. 0: no such limit.
+  uint64_t apply_bytes = 0;
+  uint64_t audit = 0;  // The seed of the audit (audit.h). 0: there is none.
   std::vector<ClientPlan> clients;
   LoadPlan load;
   std::vector<Action> actions;       // By time, and then the late ones by kind.

@@ -1,9 +1,6 @@
 #include "node/sim/restoration.h"
 
 #include <algorithm>
-#include <iterator>
-#include <map>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,13 +9,12 @@
 #include "node/sim/connections.h"
 #include "node/sim/faults.h"
 #include "node/sim/operator.h"
+#include "node/sim/state.h"
 
 namespace distdb::node_sim {
 namespace {
 
 constexpr char kBackupFile[] = "last-backup";
-
-using Values = std::map<std::string, std::string>;
 
 // A restore writes these in different log entries. Returns "" if it fails, or else for each key
 // whether it exists.
@@ -28,33 +24,6 @@ std::string Look(RedisConnection& redis) {
        redis.Call({"MGET", "plain", "expiring", "leased"}).elements)
     found += each.type == RespType::kNil ? '0' : '1';
   return found;
-}
-
-// The workload's keys and their values, or nothing if the read fails. Those of explorers and
-// locks may expire.
-std::optional<Values> ReadLastingKeys(const Access& access) {
-  Values values;
-  EtcdConnection etcd(access);
-  for (const auto& [begin, end] :
-       {std::pair("k", "l"), std::pair("own-", "own."),
-        std::pair("plain", "plaio")}) {
-    etcdserverpb::RangeRequest request;
-    request.set_key(begin);
-    request.set_range_end(end);
-    etcdserverpb::RangeResponse response;
-    if (!etcd.Call("kv/range", request, &response).ok()) return std::nullopt;
-    for (const auto& each : response.kvs()) values[each.key()] = each.value();
-  }
-  return values;
-}
-
-std::string DifferingKeys(const Values& before, const Values& after) {
-  Values differing;
-  std::ranges::set_symmetric_difference(
-      before, after, std::inserter(differing, differing.end()));
-  std::string keys;
-  for (const auto& [key, value] : differing) keys += " " + key;
-  return keys;
 }
 
 bool WriteKeys(const Access& access) {
@@ -92,23 +61,19 @@ Plan RepeatFaults(Plan plan, Dice dice, Time now) {
 }  // namespace
 
 void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
-                     Cluster& target, Story& story) {
+                     Reference& reference, Cluster& target, Story& story) {
   host::Host& host = *host::Host::Current();
   story.Count(Act::kRestore);
   story.Expect(
       Property::kLiveness,
       Persist(plan, [&] { return WriteKeys(source.PickServer(dice).access); }),
       "a leased key cannot be written");
-  Operator at_source(plan, &source, &host, &story);
+  Operator at_source(plan, &source, &host, &story, &reference);
   at_source.SetDice(dice.For("backup"));
   Operator::Words backup{"backup", kBackupFile};
   if (dice.OneIn(2)) backup.push_back("--format=etcd");
   const Access old_access = source.PickServer(dice).access;
-  const auto before = ReadLastingKeys(old_access);
   at_source.InsistOnBackup(backup);
-  // A write that has timed out may still have taken effect.
-  const bool is_known =
-      before.has_value() && ReadLastingKeys(old_access) == before;
   const bool brings_root = old_access.user == "root";
   source.ShutDown();
 
@@ -170,17 +135,18 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
                "a restore has succeeded, but keys are missing");
   for (host::Process* const observer : observers) host.Kill(*observer);
   faults.AwaitHealing();
-  if (!is_known) return;
-  std::optional<Values> after;
-  const bool is_equal = Persist(plan, [&] {
-    after = ReadLastingKeys(new_access());
-    return after == before;
+  const absl::StatusOr<Backup> saved = Backup::Read(kBackupFile);
+  absl::StatusOr<State> state = absl::DataLossError("the backup is unreadable");
+  Persist(plan, [&] {
+    const Access access = new_access();
+    return !saved.ok() ||
+           (state = ReadState(plan, access, AnyTransport(dice))).ok();
   });
-  story.Expect(
-      Own().commands, is_equal,
-      "a restore has succeeded, but the values differ from the old cluster's:" +
-          (after.has_value() ? DifferingKeys(*before, *after)
-                             : " the read fails"));
+  const std::string difference = state.ok()
+                                     ? saved->CompareWithRestored(plan, *state)
+                                     : ": " + state.status().ToString();
+  story.Expect(Own().whole_state, difference.empty(),
+               "a restored cluster differs from its backup" + difference);
 }
 
 }  // namespace distdb::node_sim

@@ -6,14 +6,15 @@
 
 #include "node/sim/cluster.h"
 #include "node/sim/plan.h"
+#include "node/sim/reference.h"
 #include "node/sim/story.h"
 
 namespace distdb::node_sim {
 
 // Requires that nothing else writes to `source`, which it shuts down. `target` has not been
-// created.
+// created. `reference` is that of `source`.
 void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
-                     Cluster& target, Story& story);
+                     Reference& reference, Cluster& target, Story& story);
 
 }  // namespace distdb::node_sim
 

@@ -23,20 +23,63 @@ const OwnProperties& Own() {
                                  sim::AddPropertyNamed("BoundedTraffic"),
                                  sim::AddPropertyNamed("SpaceIsFreed"),
                                  sim::AddPropertyNamed("FullDiskIsLocal"),
-                                 sim::AddPropertyNamed("DamageIsContained")};
+                                 sim::AddPropertyNamed("DamageIsContained"),
+                                 sim::AddPropertyNamed("WholeState"),
+                                 sim::AddPropertyNamed("ScriptedReplies")};
   return own;
 }
 
 std::vector<Property> AllChecked() {
   using enum Property;
-  return {
-      kLinearizability,    kTrueReplies,     kReadYourWrites, kEtcdWatches,
-      kConvergence,        kLiveness,        kCrash,          kHang,
-      kNondeterminism,     Own().readiness,  Own().commands,  Own().revocation,
-      Own().whole_restore, Own().locks,      Own().isolation, Own().grants,
-      Own().authenticity,  Own().durability, kNoEarlyExpiry,  Own().recovery,
-      Own().stability,     Own().traffic,    Own().space,     Own().one_disk,
-      Own().damage};
+  return {kLinearizability,
+          kTrueReplies,
+          kReadYourWrites,
+          kEtcdWatches,
+          kConvergence,
+          kLiveness,
+          kCrash,
+          kHang,
+          kNondeterminism,
+          Own().readiness,
+          Own().commands,
+          Own().revocation,
+          Own().whole_restore,
+          Own().locks,
+          Own().isolation,
+          Own().grants,
+          Own().authenticity,
+          Own().durability,
+          kNoEarlyExpiry,
+          Own().recovery,
+          Own().stability,
+          Own().traffic,
+          Own().space,
+          Own().one_disk,
+          Own().damage,
+          kEtcdLinearizable,
+          Own().whole_state,
+          Own().dialogues};
+}
+
+const std::string& Transcript::Add(Time sent_at, absl::string_view node,
+                                   absl::string_view exchange) {
+  constexpr size_t kLinesMax = 16;
+  constexpr size_t kExchangeBytesMax = 700;
+  const host::Host& host = *host::Host::Current();
+  if (lines_.size() == kLinesMax) lines_.pop_front();
+  return lines_.emplace_back(absl::StrCat(
+      TimeText(sent_at), " to ", TimeText(host.now()), ": ", host.self().name,
+      " at ", node, ": ", exchange.substr(0, kExchangeBytesMax)));
+}
+
+std::string Transcript::Text() const {
+  // The text of a violation is limited, and the expected reply must fit too.
+  constexpr size_t kBytesMax = 1'500;
+  std::string text;
+  for (auto line = lines_.rbegin();
+       line != lines_.rend() && text.size() < kBytesMax; ++line)
+    text.insert(0, "\n    " + *line);
+  return text.empty() ? "" : "\n  the last requests:" + text;
 }
 
 void Story::Tell(absl::string_view who, absl::string_view what) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <deque>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,7 +37,9 @@ struct OwnProperties {
   Property space;      // Deleting and compacting frees disk space.
   Property
       one_disk;  // One full disk affects only its node, and only while the data does not fit.
-  Property damage;  // A bad byte costs only what it has damaged.
+  Property damage;       // A bad byte costs only what it has damaged.
+  Property whole_state;  // Each copy or listing of the state has all of it.
+  Property dialogues;
 };
 const OwnProperties& Own();
 std::vector<Property> AllChecked();
@@ -44,6 +47,19 @@ std::vector<Property> AllChecked();
 struct Narration {
   std::FILE* out = nullptr;  // Null: nothing is printed.
   std::string violation;     // As an earlier run of the same plan has told it.
+};
+
+// The last requests and replies of a client, for the text of a violation.
+class Transcript {
+ public:
+  // For the calling process, and a reply that has just come. Returns the new line.
+  const std::string& Add(Time sent_at, absl::string_view node,
+                         absl::string_view exchange);
+  // It begins with a line break.
+  std::string Text() const;
+
+ private:
+  std::deque<std::string> lines_;
 };
 
 class Story {
@@ -61,6 +77,8 @@ class Story {
   }
   // Each check of a property comes here, so the result can tell which were made.
   void Expect(Property property, bool holds, absl::string_view otherwise);
+  // For names that no other client uses. It is above the explorers' lease IDs.
+  int64_t NewNumber() { return ++number_; }
   void GiveUp() { result_.gave_up = true; }
 
   sim::RunResult Result() const;
@@ -72,6 +90,7 @@ class Story {
   const Narration narration_;
   sim::RunResult result_;
   uint64_t hash_ = 0;
+  int64_t number_ = 100;
 };
 
 // "1.234 s"

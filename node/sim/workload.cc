@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "node/etcd/rpc.pb.h"
 #include "node/sim/explorers.h"
+#include "node/sim/operator.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -19,11 +20,6 @@ constexpr char kCompareAndSet[] =
     "local old = redis.call('GET', KEYS[1]) "
     "if (old or '') == ARGV[1] then redis.call('SET', KEYS[1], ARGV[2]) end "
     "return old";
-
-// In mode bracha a Byzantine member may write what it likes.
-bool MayReadForgedValues(const Plan& plan) {
-  return plan.mode == Mode::kBracha && plan.Has(Act::kByzantine);
-}
 
 History::Value ValueOf(const RespValue& reply) {
   return reply.type == RespType::kNil ? History::Value() : reply.text;
@@ -53,6 +49,11 @@ void Workload::Start() {
               }));
     }
   }
+  if (!plan_.has_bulk) return;
+  writers_.push_back(&host_.Spawn(host_.self().machine, "bulk client", [this] {
+    WriteBulk();
+    return 0;
+  }));
 }
 
 void Workload::Stop() {
@@ -66,14 +67,18 @@ void Workload::Run(const ClientPlan& plan, Dice dice, const std::string& name) {
   while (!is_stopped_) {
     const Node& node = cluster_.PickServer(client.dice);
     client.who = absl::StrCat(name, " at ", node.name());
-    RedisConnection redis(node.access);
-    EtcdConnection etcd(node.access, plan.transport);
+    const Dice own(client.dice.Next());
+    Connections at{
+        RedisConnection(node.access),
+        EtcdConnection(node.access, plan.transport),
+        RedisClient(plan_, node, own, &story_),
+        EtcdClient(plan_, node, plan.transport, own, &reference_, &story_)};
     if (plan.kind == ClientPlan::Kind::kSubscriber)
-      redis.Call({"PSUBSCRIBE", "__key*"});
+      at.redis.Call({"PSUBSCRIBE", "__key*"});
     // After an error it may stay, as a pool of connections would.
     for (absl::Status status;
          !is_stopped_ && !client.dice.OneIn(status.ok() ? 50 : 3);) {
-      status = Step(plan.kind, client, redis, etcd);
+      status = Step(plan.kind, client, at);
       // Many requests follow the last at once, which shows a stale read.
       if (!status.ok() || client.dice.OneIn(2))
         host_.Sleep(client.dice.Within(plan.pause_max));
@@ -83,27 +88,50 @@ void Workload::Run(const ClientPlan& plan, Dice dice, const std::string& name) {
 }
 
 absl::Status Workload::Step(ClientPlan::Kind kind, Client& client,
-                            RedisConnection& redis, EtcdConnection& etcd) {
+                            Connections& at) {
   using enum ClientPlan::Kind;
   switch (kind) {
     case kRedis:
-      return UseRedis(client, redis);
+      return client.dice.OneIn(plan_.has_load() ? 10 : 4)
+                 ? at.redis_client.Step()
+                 : UseRedis(client, at.redis);
     case kEtcd:
-      return UseEtcd(client, etcd);
+      return plan_.has_log() && !client.dice.OneIn(4)
+                 ? at.etcd_client.Step()
+                 : UseEtcd(client, at.etcd);
     case kWatcher:
-      watches_.Follow(etcd, client.next_revision);
-      etcd.Close();
-      return absl::AbortedError("the watch has ended");
+      return at.etcd_client.Watch();
     case kSubscriber:
-      return StatusOf(redis.Call({"PING"}));
+      return StatusOf(at.redis.Call({"PING"}));
     case kRedisExplorer:
-      return ExploreRedis(client.dice, redis);
+      return ExploreRedis(client.dice, at.redis);
     case kEtcdExplorer:
-      return ExploreEtcd(client.dice, etcd);
+      return ExploreEtcd(client.dice, at.etcd);
     case kLockers:
-      return locks_.TakeAndRelease(client.who, client.dice, etcd);
+      return locks_.TakeAndRelease(client.who, client.dice, at.etcd);
   }
   return absl::OkStatus();
+}
+
+// The largest pages hold 1,024 keys or 1 MiB.
+void Workload::WriteBulk() {
+  constexpr int kKeys = 1'100;
+  constexpr int kKeysPerWrite = 100;
+  story_.Count(Act::kBulk);
+  Dice dice = Dice(plan_.seed).For("bulk");
+  host_.Sleep(dice.Within(plan_.heals_at.value()));
+  for (int first = 0; first < kKeys; first += kKeysPerWrite) {
+    Words words{"MSET"};
+    for (int i = first; i < first + kKeysPerWrite; ++i) {
+      words.push_back(absl::StrCat(kBulkPrefix, absl::Dec(i, absl::kZeroPad4)));
+      words.push_back(absl::StrCat(i, std::string(dice.Below(2'100), '-')));
+    }
+    Persist(plan_, [&] {
+      return StatusOf(
+                 RedisConnection(cluster_.PickServer(dice).access).Call(words))
+          .ok();
+    });
+  }
 }
 
 History::Operation Workload::Begin(Client& client, size_t keys) {
@@ -145,7 +173,6 @@ absl::Status Workload::UseRedis(Client& client, RedisConnection& redis) {
     kSetTwo,
     kDelete,
     kReadAll,
-    kPipeline,
     kKeep,
     kSwap,
     kWatch,
@@ -156,7 +183,6 @@ absl::Status Workload::UseRedis(Client& client, RedisConnection& redis) {
       client.dice.Below(plan_.has_log() ? kScript + 1 : kSwap));
   std::vector<RespValue> values;
   if (kind == kReadAll) return ReadAll(client, redis, values);
-  if (kind == kPipeline) return SendPipeline(client, redis);
   if (kind == kKeep) return WriteToKeep(client, redis);
   if (kind == kExpire) return WriteToExpire(client, redis);
   if (kind == kWatch) return WatchAndSet(client, redis);
@@ -224,27 +250,6 @@ absl::Status Workload::RunScript(Client& client, RedisConnection& redis) {
   return Finish(client, std::move(operation), StatusOf(reply));
 }
 
-// A connection sees its own earlier writes, and none of its later ones.
-absl::Status Workload::SendPipeline(Client& client, RedisConnection& redis) {
-  const std::string key = "own-" + history_.NewValue(0);
-  const std::vector<RespValue> replies = redis.CallAll({{"GET", key},
-                                                        {"SET", key, "1"},
-                                                        {"GET", key},
-                                                        {"SET", key, "2"},
-                                                        {"GET", key},
-                                                        {"DEL", key}});
-  std::string seen;
-  for (const RespValue& reply : replies) {
-    if (absl::Status status = StatusOf(reply); !status.ok()) return status;
-    seen += reply.text;
-  }
-  story_.Expect(Property::kReadYourWrites,
-                seen == "OK1OK2" || MayReadForgedValues(plan_),
-                absl::StrCat("a pipeline did not see its own writes in order: ",
-                             client.who, " got ", seen));
-  return absl::OkStatus();
-}
-
 // Between long values that are soon overwritten, these stay on disk, so cleaning has to move them.
 std::string Workload::KeptValue(const std::string& key) const {
   return plan_.has_long_values() ? key + std::string(1'000, '.') : "1";
@@ -293,7 +298,7 @@ bool Workload::HaveKeysExpired(const Node& node) const {
 
 bool Workload::HasKeysToKeep() const {
   return !kept_.empty() && plan_.mode != Mode::kBroadcast &&
-         !MayReadForgedValues(plan_);
+         !plan_.may_forge_values();
 }
 
 std::optional<std::string> Workload::FindLostWrite(const Node& node) const {
@@ -308,10 +313,8 @@ std::optional<std::string> Workload::FindLostWrite(const Node& node) const {
 }
 
 absl::Status Workload::UseEtcd(Client& client, EtcdConnection& etcd) {
-  enum Kind { kRange, kPut, kDelete, kTxn };
-  const auto kind =
-      static_cast<Kind>(client.dice.Below(plan_.has_log() ? kTxn + 1 : kTxn));
-  if (kind == kTxn) return CompareAndPut(client, etcd);
+  enum Kind { kRange, kPut, kDelete };
+  const Kind kind = client.dice.OneOf({kRange, kPut, kDelete});
   Operation operation = Begin(client, kind == kRange ? plan_.keys : 1);
   History::Access& first = operation.accesses[0];
   absl::Status status;
@@ -327,44 +330,12 @@ absl::Status Workload::UseEtcd(Client& client, EtcdConnection& etcd) {
     pb::PutRequest request;
     request.set_key(History::KeyName(first.key));
     request.set_value(**(first.written = NewValue(client)));
-    pb::PutResponse response;
-    status = etcd.Call("kv/put", request, &response);
-    if (status.ok())
-      watches_.NotePut(response.header().revision(), request.key(),
-                       request.value());
+    status = etcd.Call("kv/put", request);
   } else {
     pb::DeleteRangeRequest request;
     request.set_key(History::KeyName(first.key));
     first.written = Value();
     status = etcd.Call("kv/deleterange", request);
-  }
-  return Finish(client, std::move(operation), status);
-}
-
-absl::Status Workload::CompareAndPut(Client& client, EtcdConnection& etcd) {
-  Operation operation = Begin(client, 2);
-  History::Access& first = operation.accesses[0];
-  const Value expected = *(operation.expected = client.last_seen[first.key]);
-  pb::TxnRequest request;
-  pb::Compare& compare = *request.add_compare();
-  compare.set_key(History::KeyName(first.key));
-  compare.set_target(expected.has_value() ? pb::Compare::VALUE
-                                          : pb::Compare::VERSION);
-  expected.has_value() ? compare.set_value(*expected) : compare.set_version(0);
-  request.add_failure()->mutable_request_range()->set_key(compare.key());
-  for (History::Access& access : operation.accesses) {
-    pb::PutRequest& put = *request.add_success()->mutable_request_put();
-    put.set_key(History::KeyName(access.key));
-    put.set_value(**(access.written = NewValue(client)));
-  }
-  pb::TxnResponse response;
-  const absl::Status status = etcd.Call("kv/txn", request, &response);
-  if (status.ok() && response.succeeded()) {
-    first.seen = expected;
-  } else if (status.ok()) {
-    first.seen = ValueOf(response.responses(0).response_range(), first.key);
-    story_.Expect(Property::kTrueReplies, first.seen != operation.expected,
-                  "a Txn failed although its comparison holds");
   }
   return Finish(client, std::move(operation), status);
 }
@@ -388,7 +359,7 @@ absl::Status Workload::Probe(const Node& node, std::vector<RespValue>& values) {
 }
 
 void Workload::Check() {
-  if (MayReadForgedValues(plan_)) return;
+  if (plan_.may_forge_values()) return;
   std::optional<std::string> wrong = history_.FindFalseValue();
   story_.Expect(Property::kTrueReplies, !wrong.has_value(), wrong.value_or(""));
   if (wrong.has_value() || !plan_.has_log()) return;
@@ -397,7 +368,6 @@ void Workload::Check() {
   if (gives_up) story_.GiveUp();
   story_.Expect(Property::kLinearizability, !wrong.has_value(),
                 wrong.value_or(""));
-  watches_.Check();
   // A lease is only as good as the clocks.
   if (!plan_.Has(Act::kClockJump)) locks_.Check();
 }

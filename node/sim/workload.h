@@ -1,4 +1,7 @@
 // Workload: the clients of a plan, and the checks of what they see.
+//
+// RedisClient and EtcdClient send every shape of request. The few shapes here contend for shared
+// keys through both APIs, and History judges them without a look at the log.
 
 #ifndef DISTDB_NODE_SIM_WORKLOAD_H_
 #define DISTDB_NODE_SIM_WORKLOAD_H_
@@ -11,11 +14,13 @@
 #include "absl/status/status.h"
 #include "node/sim/cluster.h"
 #include "node/sim/connections.h"
+#include "node/sim/etcd_client.h"
 #include "node/sim/history.h"
 #include "node/sim/lock_log.h"
 #include "node/sim/plan.h"
+#include "node/sim/redis_client.h"
+#include "node/sim/reference.h"
 #include "node/sim/story.h"
-#include "node/sim/watch_log.h"
 #include "sim/host/host.h"
 
 namespace distdb::node_sim {
@@ -23,12 +28,13 @@ namespace distdb::node_sim {
 class Workload {
  public:
   // All arguments outlive it.
-  Workload(const Plan& plan, Cluster* cluster, host::Host* host, Story* story)
+  Workload(const Plan& plan, Cluster* cluster, host::Host* host, Story* story,
+           Reference* reference)
       : plan_(plan),
         cluster_(*cluster),
         host_(*host),
         story_(*story),
-        watches_(story),
+        reference_(*reference),
         locks_(story) {}
 
   void Start();
@@ -54,14 +60,21 @@ class Workload {
     std::string who;
     Dice dice;
     std::vector<Value> last_seen;  // By key.
-    int64_t next_revision = 0;     // Of its watch.
     std::string expiring;  // Its last acknowledged key with a short TTL.
     Time expires_after;
   };
 
+  // Of one client to one node.
+  struct Connections {
+    RedisConnection redis;
+    EtcdConnection etcd;
+    RedisClient redis_client;
+    EtcdClient etcd_client;
+  };
+
   void Run(const ClientPlan& plan, Dice dice, const std::string& name);
-  absl::Status Step(ClientPlan::Kind kind, Client& client,
-                    RedisConnection& redis, EtcdConnection& etcd);
+  absl::Status Step(ClientPlan::Kind kind, Client& client, Connections& at);
+  void WriteBulk();
   // With one or two different keys.
   Operation Begin(Client& client, size_t keys);
   Value NewValue(Client& client);
@@ -73,19 +86,17 @@ class Workload {
                        std::vector<RespValue>& values);
   absl::Status WatchAndSet(Client& client, RedisConnection& redis);
   absl::Status RunScript(Client& client, RedisConnection& redis);
-  absl::Status SendPipeline(Client& client, RedisConnection& redis);
   std::string KeptValue(const std::string& key) const;
   absl::Status WriteToKeep(Client& client, RedisConnection& redis);
   absl::Status WriteToExpire(Client& client, RedisConnection& redis);
   absl::Status UseEtcd(Client& client, EtcdConnection& etcd);
-  absl::Status CompareAndPut(Client& client, EtcdConnection& etcd);
 
   const Plan& plan_;
   Cluster& cluster_;
   host::Host& host_;
   Story& story_;
+  Reference& reference_;
   History history_;
-  WatchLog watches_;
   LockLog locks_;
   std::vector<host::Process*> writers_;
   std::vector<host::Process*> listeners_;

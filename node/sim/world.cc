@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <list>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -20,6 +21,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/check.h"
+#include "node/sim/apply_hooks.h"
+#include "node/sim/audit.h"
 #include "node/sim/authenticity.h"
 #include "node/sim/bad_byte.h"
 #include "node/sim/cluster.h"
@@ -29,9 +32,11 @@
 #include "node/sim/load.h"
 #include "node/sim/operator.h"
 #include "node/sim/program.h"
+#include "node/sim/reference.h"
 #include "node/sim/restoration.h"
 #include "node/sim/story.h"
 #include "node/sim/workload.h"
+#include "node/sim/write_ahead.h"
 #include "sim/host/host.h"
 #include "sim/run/workers.h"
 
@@ -104,6 +109,8 @@ class World {
   void Play() {
     if (plan_.Has(Act::kByzantine) || plan_.Has(Act::kReplace))
       authenticity_.emplace(cluster_, &story_);
+    write_ahead_.emplace_back(cluster_, &story_);
+    write_ahead_.emplace_back(next_cluster_, &story_);
     cluster_.Create();
     faults_.ChooseByzantine();
     if (plan_.is_grown) operator_.Add(/*votes=*/true);
@@ -125,12 +132,13 @@ class World {
     if (plan_.mode == Mode::kBracha) AwaitConvergence();
     workload_.Check();
     host_.Sleep(kMicrosecond);  // A violation ends the run here.
+    if (plan_.audit != 0) AuditCluster(plan_, cluster_, reference_, story_);
     operator_.RunProcedures(/*has_healed=*/true);
     const auto restore =
         std::ranges::find(plan_.actions, Act::kRestore, &Action::act);
     if (restore != plan_.actions.end())
-      RestoreAndCheck(next_plan_, restore->dice, cluster_, next_cluster_,
-                      story_);
+      RestoreAndCheck(next_plan_, restore->dice, cluster_, reference_,
+                      next_cluster_, story_);
     if (plan_.disk_check.has_value()) CheckDisks(*plan_.disk_check);
   }
 
@@ -141,6 +149,7 @@ class World {
     story_.Count(check.act);
     const Plan& plan = disk_plan_.emplace(ForDiskCheck(plan_));
     Cluster& cluster = disk_cluster_.emplace("disks", plan, &host_, &story_);
+    write_ahead_.emplace_back(cluster, &story_);
     cluster.Create();
     if (check.act == Act::kAllDisksFull) {
       FillAllDisksAndCheck(plan, check.dice, cluster, story_);
@@ -230,13 +239,17 @@ class World {
   Story story_;
   Cluster cluster_{"old", plan_, &host_, &story_};
   Cluster next_cluster_{"new", next_plan_, &host_, &story_};
-  Operator operator_{plan_, &cluster_, &host_, &story_};
-  Workload workload_{plan_, &cluster_, &host_, &story_};
+  Reference reference_{plan_, cluster_, &story_};
+  ApplyHooks hooks_{plan_, cluster_,
+                    std::bind_front(&Reference::Deliver, &reference_), &story_};
+  Operator operator_{plan_, &cluster_, &host_, &story_, &reference_};
+  Workload workload_{plan_, &cluster_, &host_, &story_, &reference_};
   Load load_{plan_, &cluster_, &host_, &story_};
   Faults faults_{plan_, &workload_, &cluster_, &host_, &story_};
   std::optional<Authenticity> authenticity_;
   std::optional<Plan> disk_plan_;
   std::optional<Cluster> disk_cluster_;
+  std::list<WriteAhead> write_ahead_;  // One for each cluster.
 };
 
 // A RunResult in memory that the child shares with its parent.

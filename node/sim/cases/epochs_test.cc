@@ -2,12 +2,14 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdio>
 #include <filesystem>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "node/log/directory.h"
 #include "node/sim/cases/machines.h"
 #include "node/sim/cases/members_test_util.h"
 #include "node/testing/program.h"
@@ -83,6 +85,19 @@ TEST_F(EpochDisksTest, ASurvivorThatMissesAChangeKeepsItsOldLog) {
                             Path("node-1/" + name));
   Start(1);
   EXPECT_TRUE(AwaitName(1)) << nodes_[1]->Err();
+}
+
+TEST_F(EpochDisksTest,
+       NamesThatAKilledNodeLeftAreDurableBeforeTheNextReadsThem) {
+  const host::Disk& disk = host::Host::Current()->self().machine.disk;
+  ASSERT_TRUE(LockDirectory(Path("left")).ok());
+  WriteFile(Path("left/epoch.new"), "2");
+  ASSERT_EQ(
+      std::rename(Path("left/epoch.new").c_str(), Path("left/epoch").c_str()),
+      0);
+  ASSERT_TRUE(disk.HasUnsyncedName(Path("left/epoch")));
+  ASSERT_TRUE(LockDirectory(Path("left")).ok());
+  EXPECT_FALSE(disk.HasUnsyncedName(Path("left/epoch")));
 }
 
 }  // namespace

@@ -15,8 +15,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "net/resp/client.h"
 #include "node/command/database_client.h"
 #include "node/demo/local_cluster.h"
+#include "node/sim/cases/machines.h"
 #include "node/testing/program.h"
 #include "node/testing/test_cluster.h"
 #include "node/testing/workload.h"
@@ -132,6 +134,40 @@ TEST(FullDiskTest, AllDisksMayBeFullAtOnce) {
   cluster.StartAll();
   ExpectAllHold(*cluster, load->answered());
 }
+
+class FullFollowerTest : public ::testing::TestWithParam<ReplicationMode> {};
+
+TEST_P(FullFollowerTest, WithOnlyShortValuesItCatchesUpAndKeepsItsLog) {
+  TestCluster cluster(4, "segment_bytes: 65536 snapshot_log_bytes: 131072",
+                      GetParam());
+  ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "a").ok(); }));
+  const int full = cluster.Counter(1, "leader") == 4 ? 3 : 4;
+  RespClient redis = *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+  const auto write = [&](const std::string& command, int first, int end) {
+    for (int batch = first; batch < end; ++batch) {
+      std::vector<std::string> words{command};
+      for (int key = 0; key < 100; ++key) {
+        words.push_back(absl::StrCat(batch, "/", key));
+        if (command == "MSET") words.emplace_back(300, 'v');
+      }
+      ASSERT_TRUE(redis.Call(words, kTestPatience).ok());
+    }
+  };
+  write("MSET", 0, 100);
+  MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(0);
+  write("MSET", 100, 200);
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(Status(*cluster, 1), ", 1 with a full disk; ");
+  }));
+  write("DEL", 50, 200);
+  EXPECT_TRUE(Eventually([&] { return Put(*cluster, full, "key", "b").ok(); }))
+      << cluster.Told(full);
+  EXPECT_EQ(Contents(*cluster, full).size(), 5'001u);
+  EXPECT_THAT(cluster.Told(full), ::testing::Not(HasSubstr("deletes its log")));
+}
+
+INSTANTIATE_TEST_SUITE_P(Modes, FullFollowerTest,
+                         ::testing::Values(RAFT, ORDERED));
 
 TEST(LogBoundTest, WritingFiftySegmentsLeavesAFew) {
   constexpr uint64_t kSegmentBytes = 65536;

@@ -310,6 +310,20 @@ TEST_P(StorageTest, NearlyFullDisksRefuseNewDataButTakeDeletes) {
   EXPECT_TRUE(Eventually([&] { return Put(1, 0).ok() && Put(4, 0).ok(); }));
 }
 
+TEST_P(StorageTest, AFastWriterLeavesANeededNodeTheRoomForDeletes) {
+  cluster_.Kill(4);
+  ASSERT_TRUE(Eventually([&] { return Put(1, 0).ok(); }));
+  MachineOf(cluster_.ConfigFlag(2)).disk.LeaveFree(0);
+  DatabaseClient writer = Client(1);
+  absl::Status status;
+  for (int key = kKeys; status.ok(); ++key)
+    status = writer.Put(KeyOf(key), ValueOf(key)).status();
+  EXPECT_THAT(std::string(status.message()),
+              ::testing::HasSubstr("is nearly full"));
+  DeleteAllButEveryTenth();
+  EXPECT_TRUE(Eventually([&] { return Put(1, 0).ok() && Put(2, 0).ok(); }));
+}
+
 INSTANTIATE_TEST_SUITE_P(Modes, StorageTest, ::testing::Values(RAFT, ORDERED));
 
 class LoneStorageTest : public ::testing::Test, protected StorageFixture {
