@@ -57,6 +57,7 @@ void ReadGate::Enter(Reader reader, Pending read) {
       return Finish(read, *outcome);
   }
   read.since = host_.Now();
+  blocked_until_ = std::min(blocked_until_, DeadlineOf(read));
   waiting_.emplace(reader, std::move(read));
 }
 
@@ -106,6 +107,9 @@ void ReadGate::Finish(const Pending& read, const absl::Status& outcome) const {
 }
 
 void ReadGate::Poll() {
+  if (waiting_.empty() ||
+      (status_.store().is_mid_write() && host_.Now() < blocked_until_))
+    return;
   for (auto next = waiting_.begin(); next != waiting_.end();) {
     const Reader reader = next->first;
     const std::optional<absl::Status> outcome = Advance(reader, next->second);
@@ -117,9 +121,15 @@ void ReadGate::Poll() {
     Finish(waiting_.extract(next).mapped(), *outcome);
     next = waiting_.lower_bound(reader);
   }
+  blocked_until_ = EarliestDeadline();
 }
 
 Time ReadGate::NextDeadline() const {
+  if (waiting_.empty()) return kNever;
+  return status_.store().is_mid_write() ? blocked_until_ : EarliestDeadline();
+}
+
+Time ReadGate::EarliestDeadline() const {
   Time deadline = kNever;
   for (auto next = waiting_.begin(); next != waiting_.end();
        next = waiting_.upper_bound(next->first)) {
@@ -173,6 +183,7 @@ bool ReadGate::Prefetch(Reader reader, absl::Span<const Value> values) {
 void ReadGate::OnFetched(Reader reader) {
   if (const auto one = fetches_.find(reader); one != fetches_.end())
     fetches_.erase(one);
+  if (waiting_.contains(reader)) blocked_until_ = Time(0);
 }
 
 }  // namespace distdb

@@ -150,6 +150,7 @@ class ReadGate {
   std::optional<absl::Status> Advance(Reader reader, Pending& read);
   bool IsBlocked(Reader reader, const Pending& read) const;
   Time DeadlineOf(const Pending& read) const;
+  Time EarliestDeadline() const;
   void Finish(const Pending& read, const absl::Status& outcome) const;
 
   const ReplicaStatus& status_;
@@ -158,6 +159,8 @@ class ReadGate {
   std::multimap<Reader, Pending> waiting_;
   std::multiset<Reader> fetches_;  // One for each that is under way.
   std::set<Reader> awaited_;
+  // While a write is half applied, no read can leave before this. So many of them cost no time.
+  Time blocked_until_ = kNever;
 };
 
 }  // namespace distdb

@@ -46,6 +46,7 @@ class ReadGateTest : public ::testing::Test,
   }
 
   Time now_{kSecond};
+  mutable int clock_reads_ = 0;
   bool is_cold_ = false;
   absl::Status permission_;
   std::vector<Get> barriers_;
@@ -53,7 +54,10 @@ class ReadGateTest : public ::testing::Test,
   ReadGate gate_{this, this};
 
  private:
-  Time Now() const override { return now_; }
+  Time Now() const override {
+    ++clock_reads_;
+    return now_;
+  }
   RequestId SendBarrier(ReadGate::Reader, Command barrier, Duration) override {
     barriers_.push_back(std::get<Get>(barrier));
     return RequestId(barriers_.size());
@@ -114,6 +118,17 @@ TEST_F(ReadGateTest, AReadWaitsForAHalfAppliedWriteUntilItsTimeout) {
   EXPECT_EQ(gate_.NextDeadline(), kNever);
   store_.set_mid_write(false);
   EXPECT_EQ(Outcomes(), Codes{Code::kOk});
+}
+
+TEST_F(ReadGateTest, ReadsBehindAHalfAppliedWriteCostAnIterationNothing) {
+  store_.set_mid_write(true);
+  for (ReadGate::Reader reader = 0; reader < 1'000; ++reader)
+    Read({.freshness = kLocal}, reader);
+  clock_reads_ = 0;
+  gate_.Poll();
+  EXPECT_LE(clock_reads_, 1);
+  store_.set_mid_write(false);
+  EXPECT_EQ(Outcomes().size(), 1'000u);
 }
 
 TEST_F(ReadGateTest, AReadWaitsForTheDiskOnce) {

@@ -238,7 +238,7 @@ void MvccCalls::WriteOnceFetched(Context context, const etcd::Request& write,
       context.timeout > 0 ? std::min(context.timeout, Context::kDefaultTimeout)
                           : Context::kDefaultTimeout;
   // The log checks the rest.
-  reads_.Read(
+  reads_.gate().Read(
       context.stream,
       {.freshness = ReadNeeds::Freshness::kLocal,
        .timeout = context.timeout,
@@ -251,6 +251,10 @@ void MvccCalls::WriteOnceFetched(Context context, const etcd::Request& write,
           context.timeout =
               std::max<Duration>(since + context.timeout - host_.Now(), 1);
         WriteAndRespond(context, write);
+      },
+      // Nothing was proposed, and a timeout would say that the write may still take effect.
+      [this, stream = context.stream](const absl::Status& why) {
+        host_.Fail(stream, absl::UnavailableError(why.message()));
       });
 }
 

@@ -144,6 +144,16 @@ TEST_F(ColdValuesTest, AWriteIsRefusedWhileTheDiskHangs) {
   EXPECT_EQ(store_.history()->now(), before);
 }
 
+TEST_F(ColdValuesTest, AWriteThatTimesOutBeforeItIsProposedMayBeRetried) {
+  is_cold_ = true;
+  const StreamId stream = Ask(etcd::Put{.key = "k/1", .prev_kv = true});
+  store_.set_mid_write(true);
+  FinishPrefetches();
+  Pass(2 * Context::kDefaultTimeout);
+  EXPECT_TRUE(absl::IsUnavailable(errors_[stream])) << errors_[stream];
+  store_.set_mid_write(false);
+}
+
 TEST_F(ColdValuesTest, ASmallReadDoesNotWaitForMemory) {
   is_cold_ = true;
   has_room_ = false;

@@ -212,8 +212,9 @@ TaskPtr ParseBackup(CommandArguments& arguments,
       (session != 0 || !absl::EqualsIgnoreCase(arguments[3], "skipdamaged")))
     return MakeSyntaxError();
   if (absl::EqualsIgnoreCase(arguments.back(), "signature")) {
-    // It needs no view, but must not overtake the last page.
+    // It needs no view, but must not overtake the last page. A timeout would cost the signature.
     return MakeStoreLookup({.freshness = ReadNeeds::Freshness::kLocal,
+                            .timeout = ReadNeeds::kNoTimeout,
                             .allowed = kOfBackup.allowed},
                            [backend = context.backend, session](
                                const StoreView&, std::string& reply) {
