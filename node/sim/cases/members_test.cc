@@ -177,6 +177,32 @@ TEST_F(MembersTest, AMachineThatNeverCameIsReplacedByAnother) {
   BringIn(3, {"replace", "3", "--host=127.0.0.3"});
 }
 
+// Meanwhile its log ends in a configuration that lacks it, and then in one with its predecessor.
+TEST_F(MembersTest, ANewMachineOutlastsAPowerCutAtEachStepOfCatchingUp) {
+  for (int id = 2; id <= 3; ++id) {
+    BringIn(id, {"add"});
+    for (int i = 0; i < 6; ++i) {
+      ASSERT_EQ(
+          Run({"put", "key", std::string(500'000, 'v'), Addr(1)}).exit.code, 0);
+    }
+  }
+  Kill(3);
+  Interrupt({"replace", "3", "--host=127.0.0.2"});
+  bool is_cut_short = true;
+  for (int calls = 1; is_cut_short; calls += 2) {
+    Start(3);
+    is_cut_short =
+        CutPowerAtCall("--config=" + Path("node-3.textproto"), calls, [] {});
+    Start(3);
+    ASSERT_TRUE(Eventually([&] {
+      return absl::StrContains(nodes_[3]->Err(), "and peers on 127.0.0.2:");
+    })) << nodes_[3]->Err();
+    LoseVolume(3);
+  }
+  Start(3);
+  EXPECT_TRUE(AwaitAll(1));
+}
+
 TEST_F(MembersTest, ACommandThatWaitsGoesOnWhenItsNodeStartsAgain) {
   Program add(Words({"members", "add", Dir()}));
   ASSERT_TRUE(
