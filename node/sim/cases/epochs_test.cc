@@ -13,6 +13,7 @@
 #include "node/sim/cases/machines.h"
 #include "node/sim/cases/members_test_util.h"
 #include "node/testing/program.h"
+#include "sim/host/host.h"
 
 namespace distdb {
 namespace {
