@@ -31,7 +31,7 @@ WINGS = {
     'node': ('api', 'config', 'log', 'tell', 'backup', 'etcd', 'redis', 'members', 'status',
              'run', 'salvage', 'command', 'demo', 'sim'),
     'sim': ('choice', 'mutants', 'observe', 'plan', 'adversary', 'checkers', 'schedules', 'world',
-            'host', 'run', 'narration', 'trace', 'viewer', 'scenario', 'explore', 'shrink',
+            'host', 'external', 'run', 'narration', 'trace', 'viewer', 'scenario', 'explore', 'shrink',
             'recording', 'campaign', 'command'),
 }
 

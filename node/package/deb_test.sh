@@ -1,6 +1,6 @@
 #!/bin/bash
 # What the package holds, and that its parts work. (The programs here are those of other tests.)
-#   deb_test BUILD_DEB DISTDB SIM SERVICE CONFIG_PROTO ALERTS DASHBOARD FILE…
+#   deb_test BUILD_DEB DISTDB SIM SERVICE CONFIG_PROTO ALERTS DASHBOARD BRACHA_PY EXEC_PAGE FILE…
 set -euo pipefail
 build=$1
 shift
@@ -23,6 +23,8 @@ echo "== the programs, and their manual pages"
 [[ $(distdb-sim --version) == "distdb-sim $version" ]]
 [[ $("$OLDPWD/$1" --version) == "distdb $version" ]]
 distdb-sim fuzz --seeds=3 | grep 'failed=0'
+distdb-sim fuzz --seeds=2 --exec='python3 root/usr/share/doc/distdb/examples/bracha.py' |
+  grep 'failed=0'
 zcat root/usr/share/man/man1/distdb.1.gz | grep -F 'distdb serve [\-\-flag'
 zcat root/usr/share/man/man1/distdb.1.gz | grep -F 'peer_turned_away'
 zcat root/usr/share/man/man1/distdb-sim.1.gz | grep -F 'distdb\-sim fuzz'

@@ -28,15 +28,15 @@ Coalition::Coalition(const Plan* plan, Chooser* chooser,
   if (plan->HasTraitors()) {
     players_ = std::make_unique<Traitors>(&stage_);
     played_ = plan->liars;
-  } else {
+  } else if (DeclarationOf(plan->config.mode) == nullptr) {
     AddLiesOfStreams();
   }
   if (has.Has(AdversaryName::kReplay)) Add<Replay>();
   if (has.Has(AdversaryName::kFlood)) Add<Flood>();
   if (has.Has(AdversaryName::kMutation)) Add<Mutation>();
-  if (const auto twin = plan->Twin()) {
-    players_ = std::make_unique<Twins>(&stage_, *twin);
-    played_ = NodeSet::Of(*twin);
+  if (!plan->Twins().empty()) {
+    played_ = plan->Twins();
+    players_ = std::make_unique<Twins>(&stage_, played_);
   }
   if (has.Has(AdversaryName::kScheduler)) scheduler_.emplace(&stage_);
 }

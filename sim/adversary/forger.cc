@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "core/mix.h"
 #include "sim/choice/about.h"
+#include "sim/observe/json_fields.h"
 
 namespace distdb::sim {
 namespace {
@@ -80,7 +81,19 @@ Message Forger::SignAgain(MessageKind kind, MessageField fields) const {
   return MessageOfFields(kind, fields);
 }
 
+void Forger::NoteJsonLie(Story& story, const Message& truth,
+                         const Message& lie) {
+  const MessageField after = FieldsOfMessage(lie);
+  MessageField before = FieldsOfMessage(truth);
+  for (MessageField& field : before.fields) {
+    const MessageField* const other = after.Find(field.name);
+    if (other != nullptr && *other != field && field.name != kSignerKey)
+      story.fields.emplace_back(std::move(field), *other);
+  }
+}
+
 void Forger::NoteLie(NodeId to, const Message& truth, const Message& lie) {
+  if (CarriesJson(truth.kind)) return NoteJsonLie(stories_[to], truth, lie);
   const Digest was = digester_.Compute(truth.instance, truth.payload.bytes());
   const Digest is = digester_.Compute(lie.instance, lie.payload.bytes());
   if (was != is && seen_.contains(WordAt(BytesOf(was), 0))) {
@@ -119,9 +132,22 @@ void Forger::Extend(Story& story) const {
   }
 }
 
-bool Forger::Replace(const Story& story, MessageField& record) {
+bool Forger::Replace(const Story& story, MessageField& record) const {
+  // In JSON, a change would only void another node's signature.
+  const MessageField* const signer =
+      story.fields.empty() ? nullptr : record.Find(kSignerKey);
+  if (signer != nullptr &&
+      !absl::c_linear_search(keys_,
+                             NodeId(static_cast<uint32_t>(signer->number))))
+    return false;
   bool has_changed = false;
   for (MessageField& field : record.fields) {
+    for (const auto& [truth, lie] : story.fields) {
+      if (field != truth) continue;
+      field = lie;
+      has_changed = true;
+      break;
+    }
     if (Replace(story, field)) has_changed = true;
     if (field.type != Type::kDigest) continue;
     const auto found = story.digests.find(field.bytes);

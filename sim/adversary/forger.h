@@ -5,6 +5,7 @@
 // digest covers and who has made each signature. Once a receiver has got another
 // payload in place of the true one, all that it is sent later agrees with that: the
 // payload's digest is replaced, and so is each digest of a chain that covers it.
+// In JSON, a field keeps its false value wherever it has the same name and true value.
 
 #ifndef DISTDB_SIM_ADVERSARY_FORGER_H_
 #define DISTDB_SIM_ADVERSARY_FORGER_H_
@@ -60,13 +61,17 @@ class Forger final : public Digester {
   struct Story {
     std::map<Digest, Message> payloads;  // By the digest of the true one.
     std::map<std::string, Replacement> digests;
+    std::vector<std::pair<MessageField, MessageField>>
+        fields;        // Of JSON: true, false.
     size_t links = 0;  // So many are translated.
   };
 
   std::optional<NodeId> OwnSigner(const MessageField& signature) const;
   void SignWithin(MessageField& record, uint64_t& nonce) const;
   void Extend(Story& story) const;
-  static bool Replace(const Story& story, MessageField& record);
+  static void NoteJsonLie(Story& story, const Message& truth,
+                          const Message& lie);
+  bool Replace(const Story& story, MessageField& record) const;
 
   const Digester& digester_;
   const std::vector<NodeId> keys_;

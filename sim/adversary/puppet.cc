@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/check.h"
+#include "core/modes.h"
 
 namespace distdb::sim {
 namespace {
@@ -65,14 +66,18 @@ void Puppet::Step(Time now, Event event) {
 }
 
 void Puppet::Write(Time now, size_t face, uint64_t request) {
-  distdb::Write write;
-  write.mutations.push_back(
-      {.kind = MutationKind::kPut,
-       .key = "k0",
-       .value = absl::StrCat("twin-", face, "-", request - 1)});
+  constexpr uint64_t kBeyondHonestRequests = 9'000;
+  const Mode mode = replica_->config().mode;
+  Command command =
+      DeclarationOf(mode) != nullptr
+          ? Command(Call{
+                RowOf(mode).clients->draw(kBeyondHonestRequests + request, 0)})
+          : Command(distdb::Write{
+                {{.key = "k0",
+                  .value = absl::StrCat("twin-", face, "-", request - 1)}}});
   Step(now, Request{.client = ClientId(1),
                     .request = RequestId(request),
-                    .command = std::move(write)});
+                    .command = std::move(command)});
 }
 
 void Puppet::Handle(Event event) {

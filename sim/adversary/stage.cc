@@ -24,7 +24,7 @@ Stage::Stage(const Plan* plan, Chooser* chooser, const Digester* digester,
       faults_(faults),
       liars_(plan->liars),
       victims_(plan->Honest()) {
-  if (const auto twin = plan->Twin()) liars_.Erase(*twin);
+  for (const NodeId twin : plan->Twins()) liars_.Erase(twin);
   if (plan->tampers && plan->liars_improvise) {
     tamperer_ = std::make_unique<Tamperer>(plan, chooser, digester, faults);
     digester_ = tamperer_->digester();

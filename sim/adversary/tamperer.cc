@@ -11,6 +11,7 @@
 #include "absl/types/span.h"
 #include "core/mix.h"
 #include "core/modes.h"
+#include "sim/observe/json_fields.h"
 #include "sim/plan/changes.h"
 
 namespace distdb::sim {
@@ -74,11 +75,12 @@ std::optional<Tamperer::ActiveRule> Tamperer::NextRule(Decision direction,
 bool Tamperer::MayForge(const ActiveRule& active) const {
   constexpr int64_t kBurst = 16;
   constexpr int64_t kWhileFaultsLast = 32;
-  constexpr Duration kOneMoreEach = 100 * kMillisecond;
+  const Duration one_more_each =
+      AtScaleOf(plan_.config.mode, 100 * kMillisecond);
   const Duration faulty = std::min(now_, plan_.heal_at).value();
   const int64_t budget =
       kBurst + faulty / (plan_.heal_at.value() / kWhileFaultsLast + 1) +
-      (now_.value() - faulty) / kOneMoreEach;
+      (now_.value() - faulty) / one_more_each;
   return active.forged < budget;
 }
 
@@ -115,7 +117,7 @@ std::vector<Message> Tamperer::Forge(NodeId liar, MessageKind kind,
     Message& lie =
         lies.emplace_back(dice.OneIn(16) ? MessageOfFields(kind, fields)
                                          : forger_.SignAgain(kind, fields));
-    if (dice.OneIn(32) && lie.payload.size() > 0) {
+    if (dice.OneIn(32) && lie.payload.size() > 0 && !CarriesJson(kind)) {
       lie.payload = Payload(std::string(
           lie.payload.bytes().substr(0, dice.Roll(lie.payload.size()))));
     }
@@ -169,6 +171,8 @@ Tamperer::Reaction Tamperer::Receive(Time now, NodeId liar, NodeId from,
   if (!kinds.empty() && !dice.OneIn(3)) {
     kind = kinds[active->details.Roll(kinds.size())].kind;
     const Message* const model = mutator_.Earlier(kind, active->details);
+    // Only an example tells the fields of JSON.
+    if (model == nullptr && CarriesJson(kind)) return {};
     const MessageField heard = std::exchange(
         fields, model != nullptr ? FieldsOfMessage(*model) : BlankFields(kind));
     FieldMutator::Adopt(heard, fields, active->details);

@@ -12,13 +12,18 @@ constexpr Duration kRoundLengths[] = {0, 200 * kMillisecond, 60 * kMillisecond,
 
 }  // namespace
 
-Twins::Twins(Stage* stage, NodeId self)
+Twins::Identity::Identity(const Stage& stage, NodeId self)
+    : signer(stage.digester(), self),
+      twins{Puppet(stage, self, &signer), Puppet(stage, self, &signer)} {}
+
+Twins::Twins(Stage* stage, NodeSet liars)
     : stage_(*stage),
-      self_(self),
-      signer_(stage->digester(), self),
-      twins_{Puppet(*stage, self, &signer_), Puppet(*stage, self, &signer_)},
-      round_length_(kRoundLengths[stage->Hardness(AdversaryName::kTwins)]),
+      liars_(liars),
+      round_length_(
+          AtScaleOf(stage->plan().config.mode,
+                    kRoundLengths[stage->Hardness(AdversaryName::kTwins)])),
       round_ends_(round_length_) {
+  for (const NodeId liar : liars) identities_.try_emplace(liar, *stage, liar);
   DrawSides();
 }
 
@@ -28,9 +33,10 @@ void Twins::DrawSides() {
   // A bit for each replica but the first: who is with the second twin. Not all
   // with the first one, where there is a choice.
   const uint64_t splits = n < 2 ? 1 : (uint64_t{1} << (n - 1)) - 1;
-  uint64_t mask = stage_.Choose(
-      {.decision = Decision::kTwinSides, .from = self_, .occurrence = rounds_},
-      splits);
+  uint64_t mask = stage_.Choose({.decision = Decision::kTwinSides,
+                                 .from = *liars_.begin(),
+                                 .occurrence = rounds_},
+                                splits);
   mask = n < 2 ? 0 : (mask + 1) << 1;
   sides_ = {};
   for (const NodeId node : others) {
@@ -40,66 +46,91 @@ void Twins::DrawSides() {
 }
 
 Time Twins::wake_at() const {
-  const Time round =
-      rounds_ < kRoundsMax && channels_ != NodeSet() ? round_ends_ : kNever;
-  return std::min({round, twins_[0].deadline(), twins_[1].deadline()});
+  Time at = whispers_.empty() ? kNever : whispers_.front().arrives;
+  for (const auto& [liar, identity] : identities_) {
+    if (rounds_ < kRoundsMax && !identity.channels.empty())
+      at = std::min(at, round_ends_);
+    for (const Puppet& twin : identity.twins)
+      at = std::min(at, twin.deadline());
+  }
+  return at;
 }
 
 void Twins::HandleWake(Time now) {
-  for (size_t i = 0; i < twins_.size(); ++i) {
-    twins_[i].Wake(now);
-    Say(i);
+  for (auto& [liar, identity] : identities_) {
+    for (size_t i = 0; i < identity.twins.size(); ++i) {
+      identity.twins[i].Wake(now);
+      Say(liar, i, now);
+    }
+  }
+  for (; !whispers_.empty() && whispers_.front().arrives <= now;
+       whispers_.pop_front()) {
+    const Whisper& whisper = whispers_.front();
+    Step(whisper.to, whisper.twin, now, whisper.receive);
   }
   if (rounds_ >= kRoundsMax || now < round_ends_) return;
   ++rounds_;
   round_ends_ = now + round_length_;
   const NodeSet second = sides_[1];
   DrawSides();
-  for (const NodeId peer : channels_& stage_.plan().Replicas()) {
-    const size_t was = second.Contains(peer) ? 1 : 0;
-    if (was == TwinOf(peer)) continue;
-    Step(was, now, PeerDown{peer});
-    Step(TwinOf(peer), now, PeerUp{peer});
+  for (const auto& [liar, identity] : identities_) {
+    for (const NodeId peer : identity.channels) {
+      const size_t was = second.Contains(peer) ? 1 : 0;
+      if (was == TwinOf(peer)) continue;
+      Step(liar, was, now, PeerDown{peer});
+      Step(liar, TwinOf(peer), now, PeerUp{peer});
+    }
   }
 }
 
-void Twins::HandleTurn(Time now, NodeId) {
-  for (size_t i = 0; i < twins_.size(); ++i) {
-    twins_[i].Write(now, i, ++requests_);
-    Say(i);
+void Twins::HandleTurn(Time now, NodeId liar) {
+  std::array<Puppet, 2>& twins = identities_.at(liar).twins;
+  for (size_t i = 0; i < twins.size(); ++i) {
+    twins[i].Write(now, i, ++requests_);
+    Say(liar, i, now);
   }
 }
 
-void Twins::HandleMessage(Time now, NodeId, NodeId from,
+void Twins::HandleMessage(Time now, NodeId liar, NodeId from,
                           const Message& message) {
   if (!stage_.plan().Replicas().Contains(from)) return;
   HandleWake(now);
-  Step(TwinOf(from), now, Receive{from, message});
+  Step(liar, TwinOf(from), now, Receive{from, message});
 }
 
-void Twins::HandlePeerUp(Time now, NodeId, NodeId peer) {
+void Twins::HandlePeerUp(Time now, NodeId liar, NodeId peer) {
+  if (liars_.Contains(peer)) {
+    for (const size_t twin : {0, 1}) Step(liar, twin, now, PeerUp{peer});
+  }
   if (!stage_.plan().Replicas().Contains(peer)) return;
-  channels_.Insert(peer);
-  Step(TwinOf(peer), now, PeerUp{peer});
+  identities_.at(liar).channels.Insert(peer);
+  Step(liar, TwinOf(peer), now, PeerUp{peer});
 }
 
-void Twins::HandlePeerDown(Time now, NodeId, NodeId peer) {
-  if (!channels_.Contains(peer)) return;
-  channels_.Erase(peer);
+void Twins::HandlePeerDown(Time now, NodeId liar, NodeId peer) {
+  NodeSet& channels = identities_.at(liar).channels;
+  if (!channels.Contains(peer)) return;
+  channels.Erase(peer);
   HandleWake(now);
-  Step(TwinOf(peer), now, PeerDown{peer});
+  Step(liar, TwinOf(peer), now, PeerDown{peer});
 }
 
-void Twins::Step(size_t twin, Time now, Event event) {
-  twins_[twin].Step(now, std::move(event));
-  Say(twin);
+void Twins::Step(NodeId liar, size_t twin, Time now, Event event) {
+  identities_.at(liar).twins[twin].Step(now, std::move(event));
+  Say(liar, twin, now);
 }
 
-void Twins::Say(size_t twin) {
-  for (const Envelope& envelope : twins_[twin].TakeSaid()) {
-    for (const NodeId to : envelope.to& sides_[twin] & channels_) {
+void Twins::Say(NodeId liar, size_t twin, Time now) {
+  Identity& identity = identities_.at(liar);
+  for (const Envelope& envelope : identity.twins[twin].TakeSaid()) {
+    for (const NodeId to : envelope.to& sides_[twin] & identity.channels) {
       stage_.Count(FaultName::kTwins);
-      stage_.SayAfter(0, self_, to, envelope.message);
+      stage_.SayAfter(0, liar, to, envelope.message);
+    }
+    for (const NodeId to : envelope.to& liars_.Without(liar)) {
+      const Duration delay =
+          AtScaleOf(stage_.plan().config.mode, 200 * kMicrosecond);
+      whispers_.push_back({now + delay, to, twin, {liar, envelope.message}});
     }
   }
 }

@@ -10,7 +10,8 @@
 // Splits are canonical: the lowest replica is always with the first twin, since
 // the twins' names mean nothing.
 //
-// The first liar is played this way, and says nothing else.
+// The liars of Plan::Twins are played this way, and say nothing else. Their first twins
+// also talk to each other, and so do their second ones.
 //
 // Source: S. Bano et al., "Twins: BFT Systems Made Robust", OPODIS 2021.
 
@@ -20,6 +21,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <map>
 
 #include "core/digest_signer.h"
 #include "core/event.h"
@@ -36,29 +39,43 @@ class Twins final : public Players {
   static constexpr uint64_t kRoundsMax = 8;
 
   // `stage` is not owned and outlives the twins.
-  Twins(Stage* stage, NodeId self);
+  Twins(Stage* stage, NodeSet liars);
 
-  void HandleTurn(Time now, NodeId) override;
-  void HandleMessage(Time now, NodeId, NodeId from,
+  void HandleTurn(Time now, NodeId liar) override;
+  void HandleMessage(Time now, NodeId liar, NodeId from,
                      const Message& message) override;
-  void HandlePeerUp(Time now, NodeId, NodeId peer) override;
-  void HandlePeerDown(Time now, NodeId, NodeId peer) override;
+  void HandlePeerUp(Time now, NodeId liar, NodeId peer) override;
+  void HandlePeerDown(Time now, NodeId liar, NodeId peer) override;
   void HandleWake(Time now) override;
   Time wake_at() const override;
 
  private:
+  struct Identity {
+    Identity(const Stage& stage, NodeId self);
+
+    const DigestSigner signer;
+    std::array<Puppet, 2> twins;
+    NodeSet channels;  // To replicas.
+  };
+  // A message from one liar to another.
+  struct Whisper {
+    Time arrives;
+    NodeId to;
+    size_t twin = 0;
+    Receive receive;
+  };
+
   size_t TwinOf(NodeId peer) const { return sides_[1].Contains(peer) ? 1 : 0; }
-  void Step(size_t twin, Time now, Event event);
+  void Step(NodeId liar, size_t twin, Time now, Event event);
   // What the twin has said reaches its side.
-  void Say(size_t twin);
+  void Say(NodeId liar, size_t twin, Time now);
   void DrawSides();
 
   Stage& stage_;
-  const NodeId self_;
-  const DigestSigner signer_;
-  std::array<Puppet, 2> twins_;
+  const NodeSet liars_;
+  std::map<NodeId, Identity> identities_;
+  std::deque<Whisper> whispers_;
   std::array<NodeSet, 2> sides_;
-  NodeSet channels_;
   Duration round_length_ = 0;
   uint64_t rounds_ = 0;
   Time round_ends_;

@@ -58,10 +58,12 @@ size_t TokenLength(absl::string_view text) {
 }
 
 // Among those that have run. A results file may be of a program with other modes.
-bool HoldsForAMode(const auto& modes, const auto& holds) {
+bool HoldsForAMode(const Results& results, const auto& holds) {
+  const auto& modes = results.modes;
+  const bool may_be_anything = results.outputs.empty();
   return std::any_of(modes.begin(), modes.end(), [&](const auto& each) {
     const ModeRow* const row = FindMode(each.first);
-    return row == nullptr || holds(*row);
+    return row == nullptr ? may_be_anything : holds(*row);
   });
 }
 
@@ -149,6 +151,10 @@ void Results::Add(const SeedReport& report, const std::string& options) {
   }
   if (report.excused > 0) ++excused;
   if (report.gave_up) ++gave_up;
+  if (report.outputs.has_value()) {
+    outputs["decisions"] += report.outputs->decisions;
+    outputs["replies"] += report.outputs->replies;
+  }
   if (report.untraced != nullptr) ++untraced[report.untraced];
   for (size_t i = 0; i < CurrentTier().faults.size(); ++i) {
     const auto name = static_cast<FaultName>(i);
@@ -199,6 +205,7 @@ absl::Status Results::Merge(const Results& other) {
   AddEach(other.causes, causes);
   AddEach(other.known, known);
   AddEach(other.untraced, untraced);
+  AddEach(other.outputs, outputs);
   excused += other.excused;
   gave_up += other.gave_up;
   failures.insert(other.failures.begin(), other.failures.end());
@@ -207,6 +214,9 @@ absl::Status Results::Merge(const Results& other) {
 }
 
 std::string Results::Missing(bool needs_all_shards) const {
+  const auto is_zero = [](const auto& count) { return count.second == 0; };
+  if (!outputs.empty() && std::ranges::all_of(outputs, is_zero))
+    return "no node has decided anything or answered a call";
   std::vector<uint64_t> absent;
   for (uint64_t i = 0; needs_all_shards && i < campaign.shards; ++i) {
     if (!shards.contains(i)) absent.push_back(i);
@@ -232,7 +242,7 @@ std::vector<std::string> Results::UncheckedProperties() const {
     const auto concerns = [&](const ModeRow& row) {
       return CurrentTier().has_property(row, property);
     };
-    if (!properties.contains(name) && HoldsForAMode(modes, concerns))
+    if (!properties.contains(name) && HoldsForAMode(*this, concerns))
       names.push_back(std::move(name));
   }
   return names;
@@ -245,7 +255,7 @@ std::vector<absl::string_view> Results::RelevantFaults() const {
     const auto concerns = [&](const ModeRow& row) {
       return tier.has_fault(row, i);
     };
-    if (StrikesOf(tier.faults[i]).count > 0 || HoldsForAMode(modes, concerns))
+    if (StrikesOf(tier.faults[i]).count > 0 || HoldsForAMode(*this, concerns))
       names.push_back(tier.faults[i]);
   }
   return names;

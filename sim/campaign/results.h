@@ -133,6 +133,8 @@ struct Results {
   ByName<uint64_t> untraced;  // By reason.
   uint64_t excused = 0;       // These two count seeds; see RunResult.
   uint64_t gave_up = 0;
+  // "decisions" and "replies", if the mode is declared. Earlier releases' files lack them.
+  ByName<uint64_t> outputs;
 
   // `options` are the flags that replay the seed, if it has failed.
   void Add(const SeedReport& report, const std::string& options);

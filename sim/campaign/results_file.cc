@@ -141,6 +141,7 @@ std::string ResultsJson(Results results, bool is_complete) {
                                             : "incomplete");
   field("not_checked", results.UncheckedProperties());
   results.Fields(field);
+  if (!results.outputs.empty()) field("outputs", results.outputs);
   return field.Finish() + "\n";
 }
 
@@ -168,6 +169,7 @@ absl::StatusOr<Results> ParseResults(absl::string_view json) {
   }
   Results results;
   results.Fields(field);
+  FieldReader{document}("outputs", results.outputs);
   if (field.bad_field() != nullptr) {
     return refuse(
         absl::StrCat("`", field.bad_field(), "` is missing or invalid"));

@@ -9,6 +9,7 @@
 #include "sim/checkers/claims.h"
 #include "sim/observe/fault_counters.h"
 #include "sim/plan/changes.h"
+#include "sim/plan/declaration.h"
 
 namespace distdb::sim {
 namespace {
@@ -19,6 +20,14 @@ bool HasFault(const ModeRow& row, size_t index) {
   const auto is_among = [fault](std::initializer_list<FaultName> faults) {
     return std::find(faults.begin(), faults.end(), fault) != faults.end();
   };
+  if (const Declaration* const declared = DeclarationOf(row.mode)) {
+    return is_among({kPartition, kOneWayPartition, kPause, kLeftOut}) ||
+           (fault == kLoss && declared->tolerates_loss) ||
+           (fault == kDuplication && declared->tolerates_duplication) ||
+           (fault == kReordering && declared->tolerates_reordering) ||
+           (fault == kRestart && declared->tolerates_restart) ||
+           (is_among({kTwins, kMutatedField}) && row.survives_liars);
+  }
   const bool has_leader = row.mode == Mode::kRaft || row.mode == Mode::kOrdered;
   if (fault >= FaultOf(RareEvent::kStandAtOnce)) return row.mode == Mode::kRaft;
   if (fault == FaultOf(RareEvent::kBatchOfOne)) return true;

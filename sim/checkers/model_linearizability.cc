@@ -5,11 +5,11 @@
 #include <variant>
 
 #include "absl/status/status.h"
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "core/linearizability/conflict.h"
 #include "core/linearizability/transaction_history.h"
+#include "sim/observe/json_value.h"
 #include "sim/observe/request_phrases.h"
 
 namespace distdb::sim {
@@ -143,8 +143,8 @@ std::string ModelLinearizability::DescribeConflict(std::vector<size_t> answered,
     const Asked& asked = asked_[i];
     text += OperationLine(
         asked.node, asked.called_at, asked.answered_at,
-        absl::StrCat("\"", absl::CEscape(asked.words), "\" was answered \"",
-                     absl::CEscape(asked.answer), "\""));
+        absl::StrCat("\"", DescribeJsonText(asked.words), "\" was answered \"",
+                     DescribeJsonText(asked.answer), "\""));
   }
   return text;
 }

@@ -383,6 +383,8 @@ enum class Decision : uint16_t {
 
   kAimedFault = 449,
   kFreeSpace = 450,
+  kLateDuplicates = 451,
+  kDeclared = 452,
 
   // Of the simulator of whole nodes (node/sim/plan.cc).
   kClusterSetting = 500,

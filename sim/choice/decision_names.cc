@@ -327,6 +327,8 @@ constexpr Named kNames[] = {
     {Decision::kEpochLie, "epoch_lie"},
     {Decision::kAimedFault, "aimed_fault"},
     {Decision::kFreeSpace, "free_space"},
+    {Decision::kLateDuplicates, "late_duplicates"},
+    {Decision::kDeclared, "declared"},
     {Decision::kClusterSetting, "cluster_setting"},
     {Decision::kClusterAction, "cluster_action"},
     {Decision::kClusterClient, "cluster_client"},

@@ -9,7 +9,9 @@
 #include "core/modes.h"
 #include "sim/campaign/mode_mix.h"
 #include "sim/checkers/claims.h"
+#include "sim/external/external_mode.h"
 #include "sim/plan/changes.h"
+#include "sim/plan/declaration.h"
 #include "sim/trace/tracer.h"
 
 namespace distdb::sim {
@@ -28,6 +30,10 @@ bool ShapesBeyondModel(const Flags& flags);
 bool EndsBeforeItBegins(const Focus& focus);
 
 constexpr FlagRule kRules[] = {
+    {[](const Flags& flags) {
+       return !flags.inputs.empty() && flags.exec.empty();
+     },
+     "--inputs: requires --exec"},
     {[](const Flags& flags) {
        return flags.command == "fuzz" && !flags.seeds && !flags.time;
      },
@@ -190,6 +196,7 @@ bool HasOneRun(const Flags& flags) {
 bool ShapesRuns(const Flags& flags) {
   RunOptions options = flags.run;
   options.mutant.clear();
+  if (options.mode == kExternalMode) options.mode.reset();
   return !PrintOptions(options).empty();
 }
 
@@ -209,6 +216,29 @@ bool ShapesBeyondModel(const Flags& flags) {
 bool EndsBeforeItBegins(const Focus& focus) {
   return focus.from && focus.to && focus.from->index() == focus.to->index() &&
          *focus.to < *focus.from;
+}
+
+// Its runs follow from its declaration.
+absl::Status CheckDeclared(const Flags& flags) {
+  RunOptions others = flags.run;
+  if (!flags.exec.empty() &&
+      (others.mode != kExternalMode || !flags.guide.empty() ||
+       !flags.recording.empty())) {
+    return absl::InvalidArgumentError(
+        "--exec: cannot be combined with --mode, --guide or --recording");
+  }
+  if (!others.mode.has_value() || DeclarationOf(*others.mode) == nullptr)
+    return absl::OkStatus();
+  others.mode.reset();
+  others.nodes = others.liars = others.liars_above_f = std::nullopt;
+  others.tamper = false;
+  others.claims.clear();
+  const std::string unfit = PrintOptions(others);
+  if (unfit.empty()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      unfit.substr(1),
+      ": does not apply to this protocol, whose runs only --nodes, --liars, "
+      "--tamper and --claim can shape"));
 }
 
 absl::Status CheckLiars(const RunOptions& options) {
@@ -237,6 +267,12 @@ absl::Status CheckTamper(const Flags& flags) {
     return absl::InvalidArgumentError(
         "--tamper: --liars allows no Byzantine node here; pass --liars=1 or "
         "more, or omit --tamper");
+  }
+  if (options.mode == kExternalMode && !RowOf(kExternalMode).survives_liars) {
+    return absl::InvalidArgumentError(
+        "--tamper: the program does not tolerate \"byzantine\"; declare that "
+        "in "
+        "its answer to `hello`, or pass --liars=N");
   }
   if (options.mode.has_value() && !RowOf(*options.mode).survives_liars) {
     return absl::InvalidArgumentError(
@@ -295,7 +331,8 @@ absl::Status CheckFiles(const Flags& flags) {
 }  // namespace
 
 absl::Status CheckTogether(const Flags& flags) {
-  absl::Status status = CheckLiars(flags.run);
+  absl::Status status = CheckDeclared(flags);
+  status.Update(CheckLiars(flags.run));
   // A scenario has a mode of its own.
   if (status.ok() && flags.run.changes) status = CheckFiles(flags);
   if (flags.all_modes) {

@@ -67,5 +67,5 @@ failing=$("$sim" fuzz --seeds=200 --mutant=not_fifo |
   sed -n '/property=Integrity /{s/^FAIL seed=\([0-9]*\) .*/\1/p;q}') || true
 "$sim" replay --seed="$failing" --mutant=not_fifo >"$out/text" || [[ $? == 1 ]]
 says '^Integrity says that '
-says '^To find the Byzantine messages and faults that cause it:$'
+says '^To find the events that cause it:$'
 says "^  ./bazelw run //sim -- shrink --seed=$failing --mutant=not_fifo$"

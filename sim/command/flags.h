@@ -43,6 +43,8 @@ struct Flags {
   std::string survivors;       // mutants --guards
   bool compare = false;        // mutants
   std::string fuzzer;          // mutants --compare: libFuzzer's program, or "".
+  std::string exec;            // The command of external nodes, or "".
+  std::string inputs;          // replay: a folder for their input, or "".
   bool all_modes = false;      // fuzz: --mode=all
   Shard shard;                 // fuzz
   bool is_bazel_test = false;  // fuzz: --shard=auto

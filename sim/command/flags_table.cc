@@ -11,11 +11,14 @@
 #include "absl/strings/strip.h"
 #include "core/modes.h"
 #include "core/node_set.h"
+#include "sim/command/exec.h"
+#include "sim/external/external_mode.h"
 
 namespace distdb::sim {
 namespace {
 
 absl::Status ParseMode(const Given& given, Flags& flags);
+absl::Status ParseExec(const Given& given, Flags& flags);
 absl::Status ParseShardFlag(const Given& given, Flags& flags);
 absl::StatusOr<Moment> MomentOf(const Given& given);
 absl::StatusOr<Dot> InstanceOf(const Given& given);
@@ -60,6 +63,14 @@ constexpr FlagRow<Flags> kFlags[] = {
      &Fill<Number<1, kSeedsMax>, &Flags::seeds>, kSeries},
     {"first_seed", "K", "the first of the consecutive seeds",
      &Fill<Number<0, ~uint64_t{0} - kSeedsMax>, &Flags::first_seed>, kSeries},
+    {"exec",
+     "COMMAND",
+     "simulate your own protocol: each node is a process of this\n"
+     "shell command, and speaks JSON lines (sim/external/README.md)",
+     &ParseExec,
+     {"replay fuzz hashes shrink"}},
+    {"inputs", "DIR", "with --exec: write each node's input to a file there",
+     &Fill<Path, &Flags::inputs>, kReplay},
     {"jobs", "J", "the number of parallel jobs; by default one per processor",
      &Fill<Number<1, 256>, &Flags::jobs>, kSearch},
     {"time", "60s", "the time limit, such as 500ms, 10m or 2h",
@@ -201,6 +212,15 @@ absl::Status ParseMode(const Given& given, Flags& flags) {
   return Wrong(given, absl::StrCat("expected ", ModeNames()));
 }
 
+absl::Status ParseExec(const Given& given, Flags& flags) {
+  flags.exec = std::string(given.value.value_or(""));
+  if (flags.exec.empty() || ExternalProgram() == nullptr)
+    return Wrong(given, "expected a command, such as --exec='python3 node.py'");
+  if (!flags.run.mode.has_value() && !flags.all_modes)
+    flags.run.mode = kExternalMode;
+  return absl::OkStatus();
+}
+
 absl::Status ParseShardFlag(const Given& given, Flags& flags) {
   const absl::StatusOr<Shard> shard = ParseShard(given.value.value_or(""));
   if (!shard.ok()) return Wrong(given, shard.status().message());
@@ -285,6 +305,7 @@ absl::Status ParseClaim(const Given& given, Flags& flags) {
 
 std::string PrintMode(const FlagRow<Flags>& row, const Flags& flags) {
   if (!flags.run.mode.has_value()) return "";
+  if (flags.run.mode == kExternalMode) return ExecFlag();
   return PrintFlag(row.name, RowOf(*flags.run.mode).name);
 }
 

@@ -25,6 +25,7 @@
 #include "sim/campaign/results_file.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/summary.h"
+#include "sim/external/node_program.h"
 #include "sim/run/run.h"
 #include "sim/run/workers.h"
 #include "sim/run/write_file.h"
@@ -70,10 +71,16 @@ RunResult RunTraced(uint64_t seed, const Flags& flags, SeedReport& report) {
 SeedReport RunOne(uint64_t seed, const RunOptions& options, const Flags& flags,
                   const SeedRunner& run) {
   SeedReport report;
-  const RunResult result = run != nullptr ? run(seed, options)
-                           : flags.traces.empty()
-                               ? RunSeed(seed, options)
-                               : RunTraced(seed, flags, report);
+  RunResult result;
+  try {
+    result = run != nullptr         ? run(seed, options)
+             : flags.traces.empty() ? RunSeed(seed, options)
+                                    : RunTraced(seed, flags, report);
+  } catch (const ProgramError& error) {
+    absl::string_view(error.what())
+        .copy(report.error.data(), report.error.size() - 1);
+  }
+  report.outputs = result.outputs;
   report.events = result.events;
   report.mode = result.mode;
   report.nodes = static_cast<uint8_t>(result.nodes);
@@ -96,7 +103,8 @@ class ProgressLine {
   explicit ProgressLine(Clock::time_point start)
       : start_(start), is_terminal_(isatty(STDERR_FILENO) == 1) {}
 
-  void Show(const Results& results, uint64_t seeds) {
+  void Show(const Results& results, uint64_t seeds,
+            std::optional<Duration> time) {
     const double now = SecondsSince(start_);
     if (now < next_) return;
     next_ = now + (is_terminal_ ? 0.2 : 10.0);
@@ -110,8 +118,11 @@ class ProgressLine {
     if (seeds > 0 && results.total.seeds > 0) {
       const double share =
           static_cast<double>(results.total.seeds) / static_cast<double>(seeds);
-      left =
-          absl::StrFormat(", %.0f s left", results.Seconds() * (1 / share - 1));
+      double end = results.Seconds() / share;
+      if (time.has_value())
+        end = std::min(end, static_cast<double>(*time) / kSecond);
+      left = absl::StrFormat(", %.0f s left",
+                             std::max(end - results.Seconds(), 0.0));
     }
     std::fprintf(stderr, is_terminal_ ? "\r%s%s  " : "%s%s\n", line.c_str(),
                  left.c_str());
@@ -185,7 +196,7 @@ class ShardRunner {
     PrintFailures(~uint64_t{0});
     const std::string missing = Missing();
     status_.Update(WriteResultFiles(results_, missing, flags_));
-    PrintSummary(results_, missing, out_);
+    if (!has_program_error_) PrintSummary(results_, missing, out_);
     if (!status_.ok()) return status_;
     if (IsInterrupted() && !progress_.complete) {
       TellInterrupted("fuzz", progress_.seeds(),
@@ -253,7 +264,7 @@ class ShardRunner {
       workers.Collect(/*milliseconds=*/100, reports);
       for (const SeedReport& report : reports) Add(report);
       progress_.seconds = earlier + SecondsSince(start);
-      line.Show(results_, flags_.seeds ? seeds_ : 0);
+      line.Show(results_, flags_.seeds ? seeds_ : 0, flags_.time);
       PrintFailures(SeedOf(workers.Frontier()));
       if (progress_.seconds >= saved_at + kSaveSeconds) {
         saved_at = progress_.seconds;
@@ -268,6 +279,11 @@ class ShardRunner {
 
   void Add(SeedReport report) {
     if (progress_.HasRun(report.seed)) return;
+    if (report.error[0] != 0) {
+      has_program_error_ = true;
+      return status_.Update(absl::InvalidArgumentError(absl::StrCat(
+          "seed ", SeedOf(report.seed), ": ", report.error.data())));
+    }
     progress_.NoteRun(report.seed);
     const uint64_t seed = report.seed = SeedOf(report.seed);
     const std::string options =
@@ -303,6 +319,7 @@ class ShardRunner {
   ShardProgress& progress_ = results_.shards[flags_.shard.index];
   std::map<uint64_t, Results::Failure> unprinted_;
   absl::Status status_;
+  bool has_program_error_ = false;
 };
 
 // Tells Bazel that the test shards itself, and puts results where it collects them.

@@ -16,6 +16,7 @@
 #include "core/version.h"
 #include "sim/checkers/claims.h"
 #include "sim/command/compare_mutants.h"
+#include "sim/command/exec.h"
 #include "sim/command/explore.h"
 #include "sim/command/explore_options.h"
 #include "sim/command/flags.h"
@@ -63,6 +64,7 @@ int Replay(const Flags& flags) {
 }
 
 int FuzzEither(const Flags& flags) {
+  if (!flags.exec.empty()) return Fuzz(flags, &RunExecSeed);
   return flags.guide.empty() ? Fuzz(flags) : explore::FuzzSchedules(flags);
 }
 
@@ -108,9 +110,9 @@ void GoToWorkingDirectory() {
 int RunCommand(int argc, char** argv) {
   const std::vector<std::string> arguments(argv + 1, argv + argc);
   GoToWorkingDirectory();
-  if (const absl::Status status = CheckClaims(); !status.ok()) {
-    return Refuse(status.message());
-  }
+  absl::Status status = AttachExec(arguments);
+  if (status.ok()) status = CheckClaims();
+  if (!status.ok()) return Refuse(status.message());
   // It has flags of its own.
   if (!arguments.empty() && arguments[0] == "explore") {
     return explore::ExploreCommand(absl::MakeConstSpan(arguments).subspan(1));
@@ -123,7 +125,9 @@ int RunCommand(int argc, char** argv) {
       std::begin(kCommands), std::end(kCommands),
       [&](const Command& row) { return row.name == flags->command; });
   DISTDB_CHECK(command != std::end(kCommands), "all of usage.cc are here");
-  return command->run(*flags);
+  if (flags->exec.empty()) return command->run(*flags);
+  const absl::StatusOr<int> code = RunExec(*flags, command->run);
+  return code.ok() ? *code : Refuse(code.status().message());
 }
 
 }  // namespace

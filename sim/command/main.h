@@ -13,6 +13,8 @@
 #ifndef DISTDB_SIM_COMMAND_MAIN_H_
 #define DISTDB_SIM_COMMAND_MAIN_H_
 
+#include "sim/plan/declaration.h"
+
 namespace distdb::sim {
 
 // Returns the exit code.

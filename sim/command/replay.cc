@@ -53,7 +53,7 @@ std::string Explain(const Violation& violation,
                     const std::string& name, const Flags& flags) {
   return absl::StrCat(
       violation_explainer.Explain(violation),
-      "To find the Byzantine messages and faults that cause it:\n  ",
+      "To find the events that cause it:\n  ",
       CommandLine(absl::StrCat("shrink --", name, PrintOptions(flags.run))),
       "\n");
 }

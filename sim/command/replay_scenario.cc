@@ -6,6 +6,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "sim/command/exec.h"
 #include "sim/command/program.h"
 #include "sim/narration/value_names.h"
 #include "sim/plan/describe_plan.h"
@@ -37,7 +38,7 @@ PageAbout AboutRun(const ReplayOptions& options, const Scenario& scenario,
                    const RunResult& run, const std::string& explanation) {
   PageAbout about = {
       .title = scenario.name,
-      .command = CommandLine(absl::StrCat("replay ", options.path)),
+      .command = CommandLine(absl::StrCat("replay ", options.path, ExecFlag())),
       .about =
           absl::StrSplit(DescribePlan(scenario.plan), '\n', absl::SkipEmpty()),
       .result = ResultWord(run),
@@ -87,8 +88,9 @@ void Run(const ReplayOptions& options, const Scenario& scenario,
     const Violation& violation = *result.run.violation;
     explanation = absl::StrCat(
         violation_explainer.Explain(violation),
-        TellNeeded(scenario, violation.property,
-                   CommandLine(absl::StrCat("shrink ", options.path))));
+        TellNeeded(
+            scenario, violation.property,
+            CommandLine(absl::StrCat("shrink ", options.path, ExecFlag()))));
   }
   if (const absl::Status written = views.WriteFiles(
           AboutRun(options, scenario, result.run, explanation));

@@ -1,5 +1,6 @@
 #include "sim/command/shrink.h"
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <cinttypes>
@@ -14,8 +15,10 @@
 #include "absl/strings/str_replace.h"
 #include "sim/choice/tape_text.h"
 #include "sim/command/answers.h"
+#include "sim/command/exec.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/program.h"
+#include "sim/external/external_mode.h"
 #include "sim/mutants/registry.h"
 #include "sim/narration/lanes.h"
 #include "sim/narration/terminal.h"
@@ -45,13 +48,15 @@ struct Source {
   std::string flags;  // As `shrink` would be given it.
 };
 
-// Rewrites its line on a terminal; elsewhere a line where something went.
+// Rewrites its line on a terminal; elsewhere it prints each gain, and a line now and then.
 class Progress {
  public:
   void Tell(const std::string& part, size_t decisive) {
     const bool is_terminal = isatty(STDERR_FILENO) != 0;
-    if (!is_terminal && decisive == last_) return;
+    const std::time_t now = std::time(nullptr);
+    if (!is_terminal && decisive == last_ && now < told_at_ + 30) return;
     last_ = decisive;
+    told_at_ = now;
     std::fprintf(stderr,
                  is_terminal ? "\r\x1b[K%s%zu decisive events (%s)%s"
                              : "%s%zu decisive events (%s)%s",
@@ -68,6 +73,7 @@ class Progress {
  private:
   bool is_open_ = false;
   size_t last_ = 0;
+  std::time_t told_at_ = 0;
 };
 
 // From a seed, a tape or bytes. Returns 0, or an exit code.
@@ -117,9 +123,9 @@ int LoadSource(const Flags& flags, Source& source) {
   }
   source.run = Simulate(source.scenario);
   source.flags = absl::StrCat(
-      flags.files[0], flags.run.mutant.empty()
-                          ? ""
-                          : absl::StrCat(" --mutant=", flags.run.mutant));
+      flags.files[0], ExecFlag(),
+      flags.run.mutant.empty() ? ""
+                               : absl::StrCat(" --mutant=", flags.run.mutant));
   if (!source.run.violation.has_value()) {
     std::fprintf(
         stderr,
@@ -149,14 +155,30 @@ Property PropertyOf(const Source& source) {
   return property;
 }
 
+// With those of external nodes, which count once they have ended.
 double CoreSecondsSince(std::clock_t start) {
-  return static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
+  if (ExternalProgram() != nullptr) ExternalProgram()->StopChildren();
+  rusage children = {};
+  getrusage(RUSAGE_CHILDREN, &children);
+  double seconds = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
+  for (const timeval& time : {children.ru_utime, children.ru_stime})
+    seconds += static_cast<double>(time.tv_sec) +
+               static_cast<double>(time.tv_usec) / 1e6;
+  return seconds;
+}
+
+// An event of an external node costs tens of times as much.
+uint64_t EventBudget() {
+  return ShrinkLimits().events / (ExternalProgram() != nullptr ? 5 : 1);
 }
 
 std::string CommentOf(const Source& source) {
   constexpr size_t kColumns = 100;
   std::string command =
       absl::StrCat("#   ", CommandLine(absl::StrCat("shrink ", source.flags)));
+  // Nobody who gets the file should be led to run a command of its author's.
+  if (!ExecFlag().empty())
+    absl::StrReplaceAll({{ExecFlag(), " --exec=COMMAND"}}, &command);
   if (command.size() > kColumns) {
     absl::StrReplaceAll({{" --mutant=", " \\\n#     --mutant="}}, &command);
   }
@@ -170,7 +192,8 @@ std::string DrawLanes(const Scenario& scenario) {
                .liars = scenario.plan.liars,
                .width = terminal.width,
                .color = terminal.color,
-               .mark = LocateViolation(scenario)},
+               .mark = LocateViolation(scenario),
+               .declared = DeclarationOf(scenario.plan.config.mode)},
               ValueNames(scenario.values));
   Observer* const observers[] = {&lanes};
   Simulate(scenario, observers);
@@ -179,7 +202,6 @@ std::string DrawLanes(const Scenario& scenario) {
 
 // For a drawn run that no scenario reproduces. Returns the exit code.
 int ShrinkByTape(const Flags& flags, const Source& source) {
-  constexpr uint64_t kEventsMax = 10'000'000;
   const std::clock_t start = std::clock();
   std::fprintf(
       stderr,
@@ -195,7 +217,7 @@ int ShrinkByTape(const Flags& flags, const Source& source) {
       [&](Driver* driver, Tape* record) {
         return RunDriver(driver, flags.run, {}, record);
       },
-      kEventsMax,
+      EventBudget(),
       [&](const ShrunkTape& best) {
         progress.Tell("tape", best.tape.size());
         return !IsInterrupted();
@@ -250,7 +272,7 @@ int ShrinkCommand(const Flags& flags) {
   }
   const Property property = PropertyOf(source);
   Progress progress;
-  ShrinkLimits limits;
+  ShrinkLimits limits{.events = EventBudget()};
   limits.may_go_on = [] { return !IsInterrupted(); };
   limits.tell = [&](const std::string& part, size_t decisive) {
     progress.Tell(part, decisive);
@@ -275,19 +297,21 @@ int ShrinkCommand(const Flags& flags) {
                  "sim: shrink: interrupted: this scenario violates the "
                  "property, but may not be minimal\n");
   }
+  const std::string lanes = DrawLanes(shrunk->scenario);
+  const std::string what = Simulate(shrunk->scenario).violation->what;
   std::printf(
       "%s\n%s\n%s\nproperty=%s events=%" PRIu64 " decisive=%" PRIu64
       " runs=%" PRIu64 " core_seconds=%.2f replay: %s\n",
-      shrunk->text.c_str(), DrawLanes(shrunk->scenario).c_str(),
-      Simulate(shrunk->scenario).violation->what.c_str(),
+      shrunk->text.c_str(), lanes.c_str(), what.c_str(),
       std::string(PropertyName(property)).c_str(), source.run.events,
       shrunk->decisive, shrunk->runs, CoreSecondsSince(start),
       flags.out.empty() || !written.ok()
           ? absl::StrCat(CommandLine(absl::StrCat("shrink ", source.flags)),
                          " --out=FILE.textproto && ",
-                         CommandLine("replay FILE.textproto"))
+                         CommandLine("replay FILE.textproto" + ExecFlag()))
                 .c_str()
-          : CommandLine(absl::StrCat("replay ", flags.out)).c_str());
+          : CommandLine(absl::StrCat("replay ", flags.out, ExecFlag()))
+                .c_str());
   return written.ok() ? 0 : Refuse(written.message());
 }
 

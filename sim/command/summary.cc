@@ -53,7 +53,13 @@ void PrintCoverage(const Results& results, std::FILE* out) {
   for (const auto& [mode, runs] : results.modes) {
     modes.push_back(absl::StrCat(mode, " (", runs.seeds, ")"));
   }
-  absl::FPrintF(out, "seeds per mode: %s\n", absl::StrJoin(modes, ", "));
+  if (results.outputs.empty()) {
+    absl::FPrintF(out, "seeds per mode: %s\n", absl::StrJoin(modes, ", "));
+  } else {
+    absl::FPrintF(
+        out, "%s\n",
+        absl::StrJoin(results.outputs, ", ", absl::PairFormatter(": ")));
+  }
   const std::string unchecked =
       absl::StrJoin(results.UncheckedProperties(), ", ");
   absl::FPrintF(out, "not checked: %s\n",

@@ -25,6 +25,9 @@ constexpr Form kForms[] = {
      "replays a fuzzer input (sim/schedules)"},
     {"replay", " SCENARIO.textproto [--check] [--trace=FILE] [VIEW]",
      "runs a scripted scenario and checks its expectations"},
+    {"replay",
+     " --exec=COMMAND --seed=N|SCENARIO.textproto [--inputs=DIR] [VIEW]",
+     "runs a seed or a scenario of your own protocol"},
     {"replay", " --recording=FILE [VIEW]",
      "replays a node's recording (distdb serve --record=FILE) and\n"
      "checks for divergence"},
@@ -33,12 +36,14 @@ constexpr Form kForms[] = {
      "         [--shard=I/N] [--json=FILE [--resume]] [--junit=FILE] "
      "[--report=FILE.html] [SHAPE]",
      "runs many seeds and reports the failures"},
+    {"fuzz", " --exec=COMMAND --seeds=N [--nodes=n] [--liars=N] [--tamper]",
+     "does so with your own protocol, in any language"},
     {"fuzz", " --guide=states|random --seeds=N [--traces=-]",
      "samples schedules of the `explore` model and counts the states\n"
      "reached"},
     {"merge", " FILE.json… [--json=FILE] [--junit=FILE] [--report=FILE.html]",
      "merges a campaign's shards and reports missing ones"},
-    {"hashes", " --seeds=N [--first_seed=K] [SHAPE]",
+    {"hashes", " --seeds=N [--first_seed=K] [--exec=COMMAND] [SHAPE]",
      "prints `SEED HASH` for each run"},
     {"mutants", " [--mutant=NAME] [--seeds=N] [--first_seed=K] [SHAPE]",
      "enables each mutant in turn and searches for a violation"},
@@ -56,6 +61,9 @@ constexpr Form kForms[] = {
      "as a scenario"},
     {"shrink", " SCENARIO.textproto [--out=FILE.textproto] [--mutant=NAME]",
      "shrinks a failing scenario"},
+    {"shrink",
+     " --exec=COMMAND --seed=N|SCENARIO.textproto [--out=FILE.textproto]",
+     "shrinks a failure of your own protocol"},
     {"help", "", "prints this help"},
     {"version", "", "prints the program's name and version"},
 };

@@ -14,6 +14,7 @@
 #include "sim/checkers/own_property.h"
 #include "sim/command/main.h"
 #include "sim/example/lock.h"
+#include "sim/plan/declaration.h"
 
 namespace distdb::example {
 namespace {
@@ -99,6 +100,14 @@ ModeRow Forgetful() {
   return row;
 }
 
+// It is no mistake where nodes never restart.
+ModeRow InMemory() {
+  ModeRow row = Forgetful();
+  row.mode = Mode{205};
+  row.name = "in_memory_lock";
+  return row;
+}
+
 }  // namespace
 }  // namespace distdb::example
 
@@ -106,5 +115,10 @@ int main(int argc, char** argv) {
   distdb::sim::AddProperty<distdb::example::OneOwner>("OneOwner");
   distdb::AddMode(distdb::example::kLock);
   distdb::AddMode(distdb::example::Forgetful());
+  const distdb::ModeRow in_memory = distdb::example::InMemory();
+  distdb::AddMode(in_memory);
+  distdb::sim::Declare(
+      in_memory.mode,
+      {.timeout = distdb::example::Lock::kLease, .tolerates_restart = false});
   return distdb::sim::Main(argc, argv);
 }

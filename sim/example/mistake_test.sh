@@ -40,7 +40,14 @@ action { when: "20ms"\1/' \
   [[ $(grep -c '^action' "$out/second.textproto") == 5 ]]
   "$sim" shrink "$out/second.textproto" --out="$out/first.textproto" || (($? == 1))
   [[ $(grep -c '^action' "$out/first.textproto") == 3 ]]
+
+  echo "== the mistake never shows in a mode that declares that its nodes do not restart"
+  "$sim" fuzz --mode=in_memory_lock --seeds=1000
 fi
 
 echo "== and so does the one of README.md"
 "$sim" replay "sim/example/forgetful_$mode.textproto" --lanes | tail -n 1 | grep -q 'expected=met$'
+
+echo "== --exec would need the numbers of its messages, and says so"
+"$sim" fuzz --exec=cat --seeds=1 2>"$out/refused" || (($? == 2))
+grep -q 'use distdb-sim' "$out/refused"

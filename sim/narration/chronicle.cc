@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "sim/narration/phrases.h"
 #include "sim/observe/describe.h"
+#include "sim/observe/json_fields.h"
 
 namespace distdb::sim {
 namespace {
@@ -326,8 +327,9 @@ void Chronicle::OnTransmission(Time at, const Transmission& transmission,
   arrow.from = transmission.from;
   arrow.to = transmission.to;
   arrow.instance = message.instance;
-  arrow.value = names_.Name(message);
-  if (CarriesNumbers(message.kind)) arrow.phrase = phrase;
+  const bool is_json = CarriesJson(message.kind);
+  if (!is_json) arrow.value = names_.Name(message);
+  if (is_json || CarriesNumbers(message.kind)) arrow.phrase = phrase;
   arrow.content = DetailPhrase(
       message, transmission.lie ? originals_.Find(message) : nullptr);
   arrow.copy = transmission.fate == Fate::kDuplicated;
@@ -436,6 +438,14 @@ void Chronicle::OnIncident(Time at, NodeId node, Incident incident,
   if (!IsCovered(at, events_.steps())) return;
   const int kind = static_cast<int>(Kind::kPause) + static_cast<int>(incident);
   Add(static_cast<Kind>(kind), at, node, IncidentPhrase(incident, by));
+}
+
+void Chronicle::OnDecision(Time at, NodeId /*node*/, absl::string_view slot,
+                           absl::string_view value) {
+  if (!IsCovered(at, events_.steps()) || happenings_.empty()) return;
+  Happening& step = happenings_.back();
+  step.deliveries.push_back(DecisionPhrase(slot, value));
+  step.effects.push_back("decides " + step.deliveries.back());
 }
 
 void Chronicle::OnHeal(Time at) {

@@ -165,6 +165,8 @@ class Chronicle : public Observer {
   void OnIncident(Time at, NodeId node, Incident incident,
                   Duration by) override;
   void OnHeal(Time at) override;
+  void OnDecision(Time at, NodeId node, absl::string_view slot,
+                  absl::string_view value) override;
 
   // To be called when the run is over: decides what was late.
   void Finish();

@@ -22,6 +22,8 @@ constexpr int kRemarkColumns = 22;
 constexpr int kStepMin = 10;
 constexpr int kStepWanted = 11;
 constexpr int kStepMax = 16;
+// The fields of a message get so many, even if the line then wraps.
+constexpr int kFieldColumns = 72;
 
 // What fits into the narrowest lane.
 absl::string_view IncidentMark(Incident incident) {
@@ -60,6 +62,7 @@ Lanes::Lanes(const LanesOptions& options, ValueNames names)
   const int room = options.width - kTimeColumns;
   const int least = std::clamp(room / options.nodes, kStepMin, kStepWanted);
   step_ = std::clamp((room - kRemarkColumns) / options.nodes, least, kStepMax);
+  if (options.declared != nullptr) step_ = kStepMin;
 }
 
 int Lanes::Column(NodeId node) const {
@@ -143,6 +146,8 @@ std::string Lanes::Label(const Transmission& transmission,
 
 void Lanes::OnTransmission(Time at, const Transmission& transmission,
                            const Message& message) {
+  if (options_.declared != nullptr)
+    return TellInFull(at, transmission, message);
   if (IsChatter(transmission, message)) return;
   // Also where it is not shown: a value is named as it first appears.
   const std::string label = Label(transmission, message);
@@ -216,6 +221,77 @@ void Lanes::Arrive(Time at, const Transmission& transmission,
   }
   row_->receivers.Insert(transmission.to);
   DrawArrow(*row_, transmission.from, row_->receivers, label, false);
+}
+
+void Lanes::TellInFull(Time at, const Transmission& transmission,
+                       const Message& message) {
+  const Fate fate = transmission.fate;
+  if (fate == Fate::kSent || fate == Fate::kDuplicated) {
+    departures_[transmission.transit] = {at, fate == Fate::kDuplicated};
+    return;
+  }
+  const auto found = departures_.extract(transmission.transit);
+  const Departure sent = found.empty() ? Departure{at} : found.mapped();
+  const bool to_replica = !options_.liars.Contains(transmission.to);
+  if (fate == Fate::kChannelDown || has_ended_ ||
+      !options_.focus.Shows(transmission, message) ||
+      !options_.focus.Covers(at, events_.Of(transmission, to_replica)))
+    return;
+  // The line of the partition says it all.
+  if (fate == Fate::kCut) return;
+  const bool is_lost = fate != Fate::kReceived;
+  const bool is_late = at - sent.at > options_.declared->timeout / 2;
+  std::string phrase = MessagePhrase(message, names_);
+  const auto [last, is_new] =
+      told_.try_emplace({transmission.to, transmission.from, phrase}, is_lost);
+  const bool repeats =
+      !is_new && std::exchange(last->second, is_lost) == is_lost;
+  if (repeats && (is_lost || !(is_late || sent.is_copy))) {
+    Folded& folded = folded_[message.kind];
+    folded = {folded.count + 1, at};
+    return;
+  }
+  std::string note = is_lost ? "lost" : sent.is_copy ? "duplicate" : "";
+  if (is_late && !is_lost) {
+    absl::StrAppend(&note, note.empty() ? "" : ", ", "sent at ",
+                    Milliseconds(sent.at));
+  }
+  DrawInFull(at, transmission,
+             absl::StrCat(transmission.lie ? "!" : "",
+                          note.empty() ? "" : "(" + note + ") ", phrase));
+}
+
+void Lanes::DrawInFull(Time at, const Transmission& transmission,
+                       const std::string& remark) {
+  const bool joins = row_.has_value() && row_->at == at &&
+                     row_->remark == remark &&
+                     (row_->senders == NodeSet::Of(transmission.from) ||
+                      row_->receivers == NodeSet::Of(transmission.to));
+  if (!joins) {
+    Flush();
+    row_ = NewRow(at);
+    row_->remark = remark;
+  }
+  row_->senders.Insert(transmission.from);
+  row_->receivers.Insert(transmission.to);
+  for (const NodeId from : row_->senders) {
+    DrawArrow(*row_, from, row_->receivers, transmission.lie ? "!" : "",
+              transmission.fate != Fate::kReceived);
+  }
+  for (const NodeId from : row_->senders)
+    Put(*row_, Column(from), "●",
+        transmission.lie ? Color::kBad : Color::kPlain);
+}
+
+void Lanes::OnDecision(Time at, NodeId node, absl::string_view slot,
+                       absl::string_view value) {
+  if (!options_.focus.Shows(node) || !IsCovered(at)) return;
+  const std::string phrase = DecisionPhrase(slot, value);
+  const bool follows_another = row_.has_value() && row_->at == at &&
+                               row_->used == NodeSet::Of(node) &&
+                               absl::StartsWith(row_->remark, "decides ");
+  if (follows_another) return Remark(*row_, phrase);
+  Mark(at, node, "■", Color::kGood, "decides " + phrase);
 }
 
 void Lanes::DrawArrow(Row& row, NodeId from, NodeSet to,
@@ -308,6 +384,9 @@ void Lanes::OnStart(Time at, NodeId node, absl::Span<const Record> records) {
                       records.size() == 1 ? " record" : " records"));
   }
   up_.Insert(node);
+  // Nothing repeats for a new process.
+  told_.erase(told_.lower_bound({node, NodeId(0), ""}),
+              told_.lower_bound({node + 1, NodeId(0), ""}));
 }
 
 void Lanes::OnCrash(Time at, NodeId node, Token lost_from) {
@@ -351,6 +430,7 @@ void Lanes::Flush() {
 
 void Lanes::Emit(const Row& row) {
   if (mark_.has_value() && row.at > mark_->at) EmitMark();
+  if (has_ended_) return;
   std::string line = row.at == last_at_
                          ? std::string(kTimeColumns, ' ')
                          : absl::StrFormat("%10s  ", Milliseconds(row.at));
@@ -371,8 +451,9 @@ void Lanes::Emit(const Row& row) {
     absl::StrAppend(&line, kCodes[0]);
   if (!row.remark.empty()) {
     const int left = options_.width - static_cast<int>(row.cells.size()) - 1;
-    absl::StrAppend(&line, " ",
-                    CutOff(row.remark, std::max(left, kRemarkColumns)));
+    const int least =
+        options_.declared != nullptr ? kFieldColumns : kRemarkColumns;
+    absl::StrAppend(&line, " ", CutOff(row.remark, std::max(left, least)));
   }
   while (!line.empty() && line.back() == ' ') line.pop_back();
   lines_.Add(line + "\n");
@@ -389,6 +470,7 @@ void Lanes::EmitMark() {
   last_at_ = Time(-1);
   Emit(row);
   lines_.Mark();
+  has_ended_ = options_.declared != nullptr;
 }
 
 std::string Lanes::Names() const {
@@ -408,6 +490,10 @@ std::string Lanes::Legend() const {
       "■ delivers",  "╌x lost",
       "! Byzantine", "? request",
       "= response",  "p0:1 a: p0's write 1, value a"};
+  if (options_.declared != nullptr) {
+    parts[2] = "■ decides";
+    parts.pop_back();
+  }
   if (options_.mark.has_value()) parts.emplace_back("═⚑ violation");
   for (const MessageKind kind : AllMessageKinds()) {
     if (!shown_[static_cast<size_t>(kind)]) continue;
@@ -429,7 +515,14 @@ std::string Lanes::Legend() const {
 std::string Lanes::Text() {
   Flush();
   if (mark_.has_value()) EmitMark();
-  return absl::StrCat(Legend(), Names(), lines_.Text());
+  std::string folded;
+  for (const auto& [kind, each] : folded_) {
+    absl::StrAppend(&folded, folded.empty() ? "folded repetitions: " : ", ",
+                    each.count, " ", MessageKindName(kind), " until ",
+                    Milliseconds(each.last), " ms");
+  }
+  return absl::StrCat(Legend(), Names(), lines_.Text(), folded,
+                      folded.empty() ? "" : "\n");
 }
 
 }  // namespace distdb::sim

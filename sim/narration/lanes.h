@@ -12,14 +12,20 @@
 // names those that occur; then come the instance and the value. ! before them is
 // a lie. What happens at one moment in different lanes shares a line. HELLO and
 // watermarks of 0 are left out, and so is what is out of focus.
+//
+// A declared mode has a line only for a message's arrival or loss, with its fields beside the
+// lanes. It folds repetitions, such as heartbeats, omits what a partition drops, and ends at the
+// violation.
 
 #ifndef DISTDB_SIM_NARRATION_LANES_H_
 #define DISTDB_SIM_NARRATION_LANES_H_
 
 #include <bitset>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -30,6 +36,7 @@
 #include "sim/narration/value_names.h"
 #include "sim/narration/violation_mark.h"
 #include "sim/observe/observer.h"
+#include "sim/plan/declaration.h"
 
 namespace distdb::sim {
 
@@ -46,6 +53,7 @@ struct LanesOptions {
   // Replicas that are up before the first event.
   NodeSet up;
   std::optional<ViolationMark> mark;
+  const Declaration* declared = nullptr;
 };
 
 class Lanes : public Observer {
@@ -64,6 +72,8 @@ class Lanes : public Observer {
   void OnIncident(Time at, NodeId node, Incident incident,
                   Duration by) override;
   void OnHeal(Time at) override;
+  void OnDecision(Time at, NodeId node, absl::string_view slot,
+                  absl::string_view value) override;
 
   // The diagram so far, with a legend; every line ends with a newline.
   std::string Text();
@@ -86,6 +96,11 @@ class Lanes : public Observer {
     std::optional<NodeId> from;
     std::string label;
     NodeSet receivers;
+    NodeSet senders;  // In a declared mode, where equal messages share a line.
+  };
+  struct Departure {
+    Time at;
+    bool is_copy = false;
   };
 
   // Whether what happens now is in focus, by its time.
@@ -112,6 +127,10 @@ class Lanes : public Observer {
               const std::string& label);
   void Arrive(Time at, const Transmission& transmission,
               const std::string& label);
+  void TellInFull(Time at, const Transmission& transmission,
+                  const Message& message);
+  void DrawInFull(Time at, const Transmission& transmission,
+                  const std::string& remark);
   void DrawArrow(Row& row, NodeId from, NodeSet to, absl::string_view label,
                  bool lost) const;
   void Flush();
@@ -134,6 +153,16 @@ class Lanes : public Observer {
   std::optional<ViolationMark> mark_;  // Until it is shown.
   LineWindow lines_;
   Time last_at_{-1};
+  // Of a declared mode:
+  std::map<uint64_t, Departure> departures_;  // By transit.
+  // By receiver, sender and phrase: whether it was lost when it was last shown.
+  std::map<std::tuple<NodeId, NodeId, std::string>, bool> told_;
+  struct Folded {
+    uint64_t count = 0;
+    Time last;
+  };
+  std::map<MessageKind, Folded> folded_;
+  bool has_ended_ = false;
 };
 
 }  // namespace distdb::sim

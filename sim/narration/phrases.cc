@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/fields.h"
@@ -20,6 +21,8 @@
 #include "sim/narration/ordered_phrases.h"
 #include "sim/narration/raft_phrases.h"
 #include "sim/observe/describe.h"
+#include "sim/observe/json_fields.h"
+#include "sim/observe/json_value.h"
 #include "sim/observe/message_fields.h"
 
 namespace distdb::sim {
@@ -121,6 +124,8 @@ std::string MessagePhrase(const Message& message, ValueNames& names) {
         MessageKindName(message.kind), " (", count, ") ",
         index == 0 ? "for a repair" : absl::StrCat("of snapshot ", index));
   }
+  if (CarriesJson(message.kind))
+    return DescribeJsonText(message.payload.bytes());
   if (IsOfAnotherProgram(message.kind)) {
     std::vector<std::string> parts;
     if (CarriesNumbers(message.kind)) {
@@ -151,6 +156,8 @@ std::string RecordPhrase(const Record& record, ValueNames& names) {
     const std::string numbers =
         CarriesNumbers(record.kind)
             ? NumbersPhrase(NumbersOf(record.kind), record.digest)
+        : record.instance == InstanceId()
+            ? DescribeJsonText(record.payload.bytes())
             : InstanceName(record.instance);
     return absl::StrCat(RecordKindName(record.kind), "(", numbers, ")");
   }
@@ -188,6 +195,7 @@ std::string DetailPhrase(const Message& message, const Message* original) {
   const std::string changes =
       original == nullptr ? "" : DescribeChanges(*original, message);
   if (!changes.empty()) return "changed " + changes;
+  if (CarriesJson(message.kind)) return "";  // Its phrase has all fields.
   // A PROPOSE of mode raft has no signature.
   const bool has_fields = RowOfKind(message.kind).layout != nullptr &&
                           message.kind != MessageKind::kPropose;
@@ -200,7 +208,7 @@ std::string DetailPhrase(const Message& message, const Message* original) {
 
 std::string ContentPhrase(const Message& message) {
   const absl::string_view payload = message.payload.bytes();
-  if (!CarriesPayload(message.kind)) return "";
+  if (!CarriesPayload(message.kind) || CarriesJson(message.kind)) return "";
   if (IsOfAnotherProgram(message.kind)) return Excerpt(payload);
   if (message.kind == MessageKind::kSnapshot ||
       message.kind == MessageKind::kPart) {
@@ -235,6 +243,12 @@ std::string ListPhrase(const Members& list) {
                                                    : " is a voter";
   return absl::StrCat("configuration ", list.number, " (", Describe(node),
                       change, "; voters ", NodeNames(list.voters), ")");
+}
+
+std::string DecisionPhrase(absl::string_view slot, absl::string_view value) {
+  const bool is_object = absl::StartsWith(value, "{");
+  return absl::StrCat(DescribeJsonText(slot), is_object ? " = {" : " = ",
+                      DescribeJsonText(value), is_object ? "}" : "");
 }
 
 std::string IncidentPhrase(Incident incident, Duration by) {

@@ -53,6 +53,7 @@ std::string IncidentPhrase(Incident incident, Duration by);
 
 // "list 2 (p3 goes; p0 p1 p2 vote)".
 std::string ListPhrase(const Members& list);
+std::string DecisionPhrase(absl::string_view slot, absl::string_view value);
 
 }  // namespace distdb::sim
 

@@ -391,6 +391,13 @@ void Transcript::OnEpochChange(Time at, NodeId node, absl::string_view text) {
   if ((node == kNobody || focus_.Shows(node)) && IsCovered(at)) Line(at, text);
 }
 
+void Transcript::OnDecision(Time at, NodeId node, absl::string_view slot,
+                            absl::string_view value) {
+  if (!focus_.Shows(node) || !IsCovered(at)) return;
+  Line(at,
+       absl::StrCat(Describe(node), " decides ", DecisionPhrase(slot, value)));
+}
+
 void Transcript::OnHeal(Time at) {
   if (!HasFaults(*plan_) || !IsCovered(at)) return;
   Flush();

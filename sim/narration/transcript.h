@@ -71,6 +71,8 @@ class Transcript : public Observer {
                   Duration by) override;
   void OnEpochChange(Time at, NodeId node, absl::string_view text) override;
   void OnHeal(Time at) override;
+  void OnDecision(Time at, NodeId node, absl::string_view slot,
+                  absl::string_view value) override;
 
   // The text so far; every line ends with a newline.
   std::string Text();

@@ -127,7 +127,9 @@ namespace distdb::sim {
     "open-loop clients load links, disks and event loops of limited speed")     \
   X(kFreeSpace, "space request",                                               \
     "a node asks its replica for a snapshot that frees space")                 \
-  X(kAimedFault, "aimed fault", "a crash or a partition follows a rare step")
+  X(kAimedFault, "aimed fault", "a crash or a partition follows a rare step") \
+  X(kLateDuplicate, "late duplicate",                                          \
+    "a message arrives again several timeouts later")
 // clang-format on
 
 enum class FaultName : uint8_t {

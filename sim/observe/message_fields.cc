@@ -16,6 +16,7 @@
 #include "core/signer.h"
 #include "core/store/batch.h"
 #include "sim/observe/byte_cursor.h"
+#include "sim/observe/json_fields.h"
 
 namespace distdb::sim {
 namespace {
@@ -180,6 +181,7 @@ std::string ValueOf(const MessageField& field) {
       return absl::StrCat("[", absl::StrJoin(shown, " "), "]");
     }
     case Type::kRecord:
+      if (!field.bytes.empty()) return field.bytes;  // JSON's null, say.
       return absl::StrCat("{", Named(field.fields), "}");
     default:
       return absl::StrCat(field.number);
@@ -232,6 +234,7 @@ MessageField* MessageField::Find(absl::string_view field) {
 }
 
 MessageField FieldsOfMessage(const Message& message) {
+  if (CarriesJson(message.kind)) return FieldsOfJson(message);
   MessageField root = HeaderOf(message);
   if (AddPayload(message, root)) return root;
   root = HeaderOf(message);
@@ -248,6 +251,7 @@ MessageField BlankFields(MessageKind kind) {
 }
 
 Message MessageOfFields(MessageKind kind, const MessageField& fields) {
+  if (CarriesJson(kind)) return JsonOfFields(kind, fields);
   size_t next = 0;
   const auto number = [&] { return fields.fields[next++].number; };
   Message message{

@@ -129,6 +129,9 @@ class Observer {
   virtual void OnHeal(Time at);
   // The adversary has made `lie` of `original`. Its transmission follows, now or later.
   virtual void OnTampered(const Message& original, const Message& lie);
+  // After the step in which a Decider (plan/declaration.h) has decided.
+  virtual void OnDecision(Time at, NodeId node, absl::string_view slot,
+                          absl::string_view value);
   // After all else: the replicas are as the run has left them.
   virtual void OnEnd();
 };

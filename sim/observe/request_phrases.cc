@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "sim/observe/describe.h"
 #include "sim/observe/etcd_phrases.h"
+#include "sim/observe/json_value.h"
 
 namespace distdb::sim {
 namespace {
@@ -119,7 +120,7 @@ std::string CommandPhrase(const Command& command) {
     return TransactionPhrase(*transaction);
   }
   if (const Call* call = std::get_if<Call>(&command)) {
-    return absl::CEscape(call->words);
+    return DescribeJsonText(call->words);
   }
   std::string phrase;
   Dot at_least;
@@ -173,7 +174,7 @@ std::string ReplyPhrase(const Reply& reply) {
     }
     return phrase;
   }
-  if (!reply.words.empty()) return absl::CEscape(reply.words);
+  if (!reply.words.empty()) return DescribeJsonText(reply.words);
   if (reply.entries.empty()) return "no such key";
   std::vector<std::string> entries;
   for (const KeyValue& entry : reply.entries) {

@@ -39,6 +39,11 @@ class RunHash final : public Observer {
               const Effects& effects) override;
   void OnStart(Time at, NodeId node, absl::Span<const Record> records) override;
   void OnCrash(Time at, NodeId node, Token lost_from) override;
+  void OnDecision(Time /*at*/, NodeId /*node*/, absl::string_view slot,
+                  absl::string_view value) override {
+    AddBytes(slot);
+    AddBytes(value);
+  }
 
   // 32 hexadecimal digits: the run so far.
   std::string Hex() const;

@@ -277,11 +277,27 @@ std::string DescribeAdversaries(const Plan& plan) {
                     AdversaryText(name), " (",
                     kHardness[plan.adversaries[name]], ")");
   }
-  if (const auto twin = plan.Twin()) {
-    absl::StrAppend(&text, "; ", Describe(*twin),
+  for (const NodeId twin : plan.Twins()) {
+    absl::StrAppend(&text, "; ", Describe(twin),
                     " runs as two replicas (twins)");
   }
   return text.empty() ? text : text + "\n";
+}
+
+std::string DescribeDeclared(const Plan& plan, const ActionCounts& counts) {
+  return absl::StrCat(
+      "cluster: ", plan.nodes(), " nodes, f = ", FaultBudget(plan.config),
+      ", timeout ", DescribeTime(DeclarationOf(plan.config.mode)->timeout),
+      ", node seed ", plan.node_seed, "\nByzantine: ", Describe(plan.liars),
+      plan.liars.empty() || !plan.liars_improvise ? ""
+      : plan.tampers ? ", as twins that tamper with their messages"
+                     : ", as twins",
+      "; permanently down: ", Describe(plan.dead), "\n", DescribeCore(plan),
+      "clients: ", counts.requests, " requests; faults end at ",
+      DescribeTime(plan.heal_at.value()), "\n", DescribeNetwork(plan, counts),
+      "rules that lose, delay or repeat messages: ", plan.rules.size(),
+      "; pauses: ", counts.pauses, "; hung disks: ", plan.disk.hung.size(),
+      "\n", DescribeCrashes(plan, counts));
 }
 
 }  // namespace
@@ -304,6 +320,8 @@ std::string DescribeTime(Duration time) {
 std::string DescribePlan(const Plan& plan) {
   const Config& config = plan.config;
   const ActionCounts counts = CountActions(plan);
+  if (DeclarationOf(config.mode) != nullptr)
+    return DescribeDeclared(plan, counts);
   const int first = MembersOf(config).size();
   return absl::StrCat(
       "cluster: ", RowOf(config.mode).name, ", ", first,

@@ -81,6 +81,21 @@ struct Drawer {
 bool DrawOverload(Drawer& draw, const RunOptions& options);
 // The same with Attack::kPatient.
 bool DrawPatient(Drawer& draw, const RunOptions& options);
+// The whole plan of a mode with a Declaration.
+void DrawDeclared(Drawer& draw, const RunOptions& options);
+// Isolates `node` from `at` on. What it was sent during the two timeouts before then reaches it
+// at `again`, before the partition ends: once more, or with `copies` false for the first time.
+struct LateMessages {
+  NodeId node;
+  Duration timeout = 0;
+  Duration at = 0;
+  Duration again = 0;
+  Duration end = 0;
+  bool copies = true;
+};
+void IsolateWithLateMessages(Drawer& draw, const LateMessages& late);
+// That, in some seeds of the other modes. Returns the node.
+std::optional<NodeId> DrawLateDuplicates(Drawer& draw);
 // Which adversaries the liars play.
 void DrawAdversaries(Drawer& draw);
 // How much memory a node may use. Before all that depends on it.

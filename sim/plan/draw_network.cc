@@ -1,5 +1,8 @@
 // How messages fare: delays, loss, partitions.
 
+#include <algorithm>
+#include <optional>
+
 #include "sim/plan/delay_shape.h"
 #include "sim/plan/draw_faults.h"
 
@@ -81,6 +84,44 @@ void DrawNetwork(Drawer& draw) {
     }
   }
   DrawLinks(draw);
+}
+
+void IsolateWithLateMessages(Drawer& draw, const LateMessages& late) {
+  Rule rule{
+      .to = late.node,
+      .from_time = Time(std::max<Duration>(late.at - 2 * late.timeout, 0)),
+      .to_time = Time(late.at)};
+  if (late.copies) {
+    rule.delay = kMicrosecond;
+    rule.again = Time(late.again);
+  } else {
+    // The node must still get what provokes the answers that are late.
+    rule.from_time = Time(std::max<Duration>(late.at - late.timeout / 2, 0));
+    rule.arrives = Time(late.again);
+  }
+  if (rule.from_time < rule.to_time) draw.plan.rules.push_back(rule);
+  const NodeSet side = NodeSet::Of(late.node);
+  draw.Act(late.at,
+           Partition{.side = side, .under_way = Partition::UnderWay::kPasses});
+  draw.Act(late.end, Partition{.side = side, .begins = false});
+}
+
+std::optional<NodeId> DrawLateDuplicates(Drawer& draw) {
+  // Any number would do. This one spares the recorded seeds of the mutants.
+  uint64_t occurrence = 22'055'444;
+  const auto choose = [&](int64_t n) {
+    return draw.TimeBelow(Decision::kLateDuplicates, occurrence++, n);
+  };
+  if (!draw.plan.corners || draw.plan.nodes() < 3 || choose(8) < 7)
+    return std::nullopt;
+  const NodeId node = draw.AnyNode(Decision::kLateDuplicates, occurrence++);
+  if (draw.plan.liars.Contains(node)) return std::nullopt;
+  const Duration timeout =
+      std::min(draw.plan.config.raft.election_timeout, draw.active / 16);
+  const Duration at = draw.active / 4 + choose(draw.active / 4);
+  const Duration again = at + 2 * timeout + choose(4 * timeout);
+  IsolateWithLateMessages(draw, {node, timeout, at, again, again + timeout});
+  return node;
 }
 
 void DrawPartitions(Drawer& draw) {

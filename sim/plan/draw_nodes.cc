@@ -37,9 +37,11 @@ void DrawCrashes(Drawer& draw) {
       draw.OneOf(Decision::kProcessCrashShare, {500, 0, 1000}));
   crash.count_max =
       static_cast<uint32_t>(1 + draw.Choose(Decision::kChanceCrashes, 6));
-  crash.down_time = kMillisecond;
-  crash.down_jitter = draw.OneOf(Decision::kDownTime,
-                                 {10 * kMillisecond, 0, 100 * kMillisecond});
+  const Mode mode = draw.plan.config.mode;
+  crash.down_time = AtScaleOf(mode, kMillisecond);
+  crash.down_jitter =
+      AtScaleOf(mode, draw.OneOf(Decision::kDownTime,
+                                 {10 * kMillisecond, 0, 100 * kMillisecond}));
   for (const NodeId node : draw.plan.dead) {
     const uint64_t at = draw.ChooseFor(Decision::kDeathTime, node,
                                        static_cast<uint64_t>(draw.active));

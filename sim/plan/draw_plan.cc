@@ -22,6 +22,10 @@ class PlanDrawer : private Drawer {
   }
 
   Plan Draw() {
+    if (options_.mode.has_value() && DeclarationOf(*options_.mode) != nullptr) {
+      DrawDeclared(*this, options_);
+      return std::move(plan);
+    }
     DrawCluster();
     if (DrawPatient(*this, options_) || DrawOverload(*this, options_))
       return std::move(plan);

@@ -73,6 +73,8 @@ class RequestDrawer {
     } else if (const std::optional<NodeId> laggard =
                    is_bulky_ ? std::nullopt : DrawLaggard(draw_)) {
       AskSteadily(*laggard, /*requests=*/64);
+    } else if (const std::optional<NodeId> cut = DrawLateDuplicates(draw_)) {
+      AskSteadily(*cut, /*requests=*/16);
     }
   }
 

@@ -24,6 +24,7 @@
 #include "sim/observe/verdict.h"
 #include "sim/plan/action.h"
 #include "sim/plan/adversary_names.h"
+#include "sim/plan/declaration.h"
 #include "sim/plan/fault_plan.h"
 #include "sim/plan/single_faults.h"
 
@@ -105,6 +106,8 @@ struct Plan {
   Overload overload;
   // The seed of the etcd clients (world/etcd_clients.h); 0: there are none.
   uint64_t etcd_clients = 0;
+  // For the nodes of a declared mode; see RunStart.
+  uint64_t node_seed = 0;
   std::vector<Rule> rules;
   std::vector<SlowFsync> slow_fsyncs;
   std::vector<ReadFailure> read_failures;
@@ -195,11 +198,12 @@ struct Plan {
     return liars_improvise && config.mode == Mode::kOrdered;
   }
   // Who is played by twins, each a replica of its own (adversary/twins.h).
-  std::optional<NodeId> Twin() const {
+  NodeSet Twins() const {
     const bool has_twins =
         liars_improvise && adversaries.Has(AdversaryName::kTwins);
-    if (!has_twins || liars.empty() || HasTraitors()) return std::nullopt;
-    return *liars.begin();
+    if (!has_twins || liars.empty() || HasTraitors()) return NodeSet();
+    return DeclarationOf(config.mode) != nullptr ? liars
+                                                 : NodeSet::Of(*liars.begin());
   }
   // Who runs a replica at all: the honest and the amnesiacs.
   NodeSet Replicas() const {

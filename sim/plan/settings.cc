@@ -129,6 +129,7 @@ constexpr OfPlan kEnding[] = {
     Ending<&Plan::disk, &DiskPlan::sheds_when_full>("sheds_when_full",
                                                     OfPlan::Kind::kSwitch),
     Ending<&Plan::etcd_clients>("etcd_clients", OfPlan::Kind::kNumber),
+    Ending<&Plan::node_seed>("node_seed", OfPlan::Kind::kNumber, Reset::kNever),
     // Without it a request that is refused breaks liveness.
     Ending<&Plan::ask_again_after>("ask_again_after", OfPlan::Kind::kTime,
                                    Reset::kNever),

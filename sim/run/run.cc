@@ -26,6 +26,9 @@ class ReplicasOf final : public Replicas {
 RunResult RunWorld(const Plan& plan, Chooser* chooser,
                    absl::Span<Observer* const> observers,
                    std::optional<Property> only = std::nullopt) {
+  const Declaration* const declared = DeclarationOf(plan.config.mode);
+  if (declared != nullptr && declared->begin_run != nullptr)
+    declared->begin_run({plan.node_seed, plan.liars});
   Verdict verdict(only);
   World world(plan, chooser, &verdict);
   RunHash hash;
@@ -38,6 +41,9 @@ RunResult RunWorld(const Plan& plan, Chooser* chooser,
   }
   world.Run();
   for (Observer* observer : observers) observer->OnEnd();
+  std::optional<Outputs> outputs;
+  if (const Decisions* const counted = checkers.decisions())
+    outputs = Outputs{counted->decisions(), counted->replies()};
   return {.mode = plan.config.mode,
           .nodes = plan.nodes(),
           .events = world.events(),
@@ -49,7 +55,8 @@ RunResult RunWorld(const Plan& plan, Chooser* chooser,
           .gave_up = verdict.gave_up(),
           .checked = CheckedProperties(plan),
           .known = verdict.known(),
-          .fired = world.fired()};
+          .fired = world.fired(),
+          .outputs = outputs};
 }
 
 }  // namespace

@@ -15,6 +15,7 @@
 #include "sim/observe/verdict.h"
 #include "sim/plan/plan.h"
 #include "sim/plan/run_options.h"
+#include "sim/run/seed_report.h"
 
 namespace distdb::sim {
 
@@ -34,7 +35,8 @@ struct RunResult {
   PropertySet checked = {};
   // A violation of a known limit (checkers/claims.h). It does not fail the run.
   std::optional<Violation> known = {};
-  std::vector<bool> fired = {};  // See World::fired.
+  std::vector<bool> fired = {};         // See World::fired.
+  std::optional<Outputs> outputs = {};  // Of a declared mode.
 };
 
 // "held" or "violated:Totality".

@@ -7,6 +7,7 @@
 #include <array>
 #include <climits>
 #include <cstdint>
+#include <optional>
 #include <type_traits>
 
 #include "core/config.h"
@@ -15,6 +16,12 @@
 #include "sim/observe/verdict.h"
 
 namespace distdb::sim {
+
+// What the honest nodes have put out.
+struct Outputs {
+  uint64_t decisions = 0;
+  uint64_t replies = 0;
+};
 
 struct SeedReport {
   uint64_t seed = 0;
@@ -33,6 +40,9 @@ struct SeedReport {
   const char* untraced = nullptr;
   PropertySet checked = {};
   std::array<char, 128> cause = {};  // If it failed. Ends with a NUL.
+  std::optional<Outputs> outputs = {};
+  // Unless it is empty, the seed has no result, and the campaign ends with this error.
+  std::array<char, 1536> error = {};
 };
 static_assert(sizeof(SeedReport) <= PIPE_BUF);
 static_assert(std::is_trivially_copyable_v<SeedReport>);

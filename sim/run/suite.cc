@@ -100,10 +100,20 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
     world->AddChecker(checkers_.back().get());
     return;
   }
-  add(Property::kAgreement,
-      [&] { return std::make_unique<Agreement>(population, verdict); });
-  add(Property::kIntegrity,
-      [&] { return std::make_unique<Integrity>(population, verdict); });
+  if (DeclarationOf(plan.config.mode) != nullptr) {
+    auto decisions = std::make_unique<Decisions>(population, verdict, plan);
+    decisions_ = decisions.get();
+    checkers_.push_back(std::move(decisions));
+  }
+  const auto add_of_deliveries = [&](Property property, auto make) {
+    if (decisions_ == nullptr) add(property, make);
+  };
+  add_of_deliveries(Property::kAgreement, [&] {
+    return std::make_unique<Agreement>(population, verdict);
+  });
+  add_of_deliveries(Property::kIntegrity, [&] {
+    return std::make_unique<Integrity>(population, verdict);
+  });
   add(Property::kNoFalseConviction,
       [&] { return std::make_unique<NoFalseConviction>(population, verdict); });
   add(Property::kReadYourWrites,
@@ -116,7 +126,7 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
   add(Property::kTrueReplies, [&] {
     return std::make_unique<FairRefusals>(population, verdict, plan.config);
   });
-  add(Property::kTotality, [&] {
+  add_of_deliveries(Property::kTotality, [&] {
     // Many rounds of asking others, of whom some do not answer; and as long as
     // they have gone on without a node that has to catch up. How many elections
     // it takes nobody knows, where one that a few hear stands again and again; and

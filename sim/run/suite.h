@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "sim/checkers/checker.h"
+#include "sim/checkers/decisions.h"
 #include "sim/checkers/liveness.h"
 #include "sim/observe/verdict.h"
 #include "sim/plan/plan.h"
@@ -29,12 +30,15 @@ class CheckerSuite {
   uint64_t excused() const {
     return liveness_ == nullptr ? 0 : liveness_->excused();
   }
+  // Null unless the mode is declared.
+  const Decisions* decisions() const { return decisions_; }
 
  private:
   void AddStateCheckers(const Plan& plan, World* world, Verdict* verdict);
 
   std::vector<std::unique_ptr<Checker>> checkers_;
   const Liveness* liveness_ = nullptr;  // Of checkers_, where it is claimed.
+  const Decisions* decisions_ = nullptr;
   std::vector<std::unique_ptr<StateChecker>> state_checkers_;
 };
 

@@ -99,7 +99,7 @@ void Workers::Collect(int milliseconds, std::vector<SeedReport>& reports) {
 }
 
 bool Workers::Read(Worker& worker, std::vector<SeedReport>& reports) {
-  SeedReport batch[64];
+  SeedReport batch[16];
   const ssize_t bytes = read(worker.pipe, batch, sizeof(batch));
   if (bytes < 0) return errno == EINTR;
   if (bytes == 0) return false;

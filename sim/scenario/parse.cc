@@ -17,6 +17,7 @@
 #include "core/store/batch.h"
 #include "net/codec/suggest.h"
 #include "net/codec/textproto.h"
+#include "sim/external/external_mode.h"
 #include "sim/mutants/registry.h"
 #include "sim/plan/settings.h"
 #include "sim/scenario/reader.h"
@@ -156,6 +157,11 @@ void ReadMode(const Place& place, const scenario::Scenario& text,
           : absl::AsciiStrToLower(scenario::Scenario::Mode_Name(text.mode()));
   if (const ModeRow* mode = FindMode(name)) {
     reader.plan().config.mode = mode->mode;
+  } else if (name == kExternalModeName) {
+    reader.Fail(
+        place.Error("other_mode",
+                    "this scenario needs the program of its nodes; pass "
+                    "--exec='COMMAND'"));
   } else {
     reader.Fail(place.Error(
         "other_mode",

@@ -5,6 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "net/codec/suggest.h"
 #include "sim/observe/describe.h"
+#include "sim/observe/json_fields.h"
+#include "sim/observe/json_value.h"
 #include "sim/scenario/reader.h"
 #include "sim/scenario/words.h"
 #include "sim/world/stand_in_digester.h"
@@ -47,17 +49,7 @@ void FillIn(const Place& here, const Text::Say& text, Reader& reader,
   }
 }
 
-}  // namespace
-
-void ReadSay(const Place& here, const Text::Say& text, const When& when,
-             Reader& reader) {
-  const NodeId by = reader.Node(here, "by");
-  if (reader.ok() && !reader.plan().liars.Contains(by)) {
-    reader.Fail(here.Error(
-        "by",
-        absl::StrCat(Describe(by),
-                     " is not Byzantine; add it to the scenario's `liars`")));
-  }
+Message ReadMessage(const Place& here, const Text::Say& text, Reader& reader) {
   Message message;
   if (text.has_own_kind()) {
     message.kind =
@@ -85,6 +77,38 @@ void ReadSay(const Place& here, const Text::Say& text, const When& when,
     message.instance.epoch = Epoch(0);
   }
   FillIn(here, text, reader, message);
+  return message;
+}
+
+Message ReadBody(const Place& here, const Text::Say& text, Reader& reader) {
+  const JsonValue body = reader.Take(here, "body", -1, ParseJson(text.body()));
+  const JsonValue* const type = body.Find("type");
+  const absl::StatusOr<MessageKind> kind =
+      ReadMessageKind(type == nullptr ? "" : type->text);
+  if (kind.ok() && CarriesJson(*kind))
+    return {.kind = *kind, .payload = Payload(body.Text())};
+  if (reader.ok()) {
+    reader.Fail(
+        here.Error("body",
+                   "expected a JSON object whose `type` is one that the "
+                   "program of --exec declares"));
+  }
+  return {};
+}
+
+}  // namespace
+
+void ReadSay(const Place& here, const Text::Say& text, const When& when,
+             Reader& reader) {
+  const NodeId by = reader.Node(here, "by");
+  if (reader.ok() && !reader.plan().liars.Contains(by)) {
+    reader.Fail(here.Error(
+        "by",
+        absl::StrCat(Describe(by),
+                     " is not Byzantine; add it to the scenario's `liars`")));
+  }
+  const Message message = text.has_body() ? ReadBody(here, text, reader)
+                                          : ReadMessage(here, text, reader);
   const bool proposed = text.value() == kProposed;
   if (reader.ok() && proposed &&
       (message.instance.origin.value() >=

@@ -1,5 +1,7 @@
 #include "sim/scenario/run.h"
 
+#include <set>
+
 #include "absl/strings/str_cat.h"
 #include "core/modes.h"
 #include "sim/choice/choice.h"
@@ -7,6 +9,7 @@
 #include "sim/narration/phrases.h"
 #include "sim/narration/transcript.h"
 #include "sim/scenario/outcome.h"
+#include "sim/world/rule_table.h"
 
 namespace distdb::sim {
 namespace {
@@ -29,6 +32,26 @@ std::string Cluster(const Scenario& scenario) {
   }
   return text;
 }
+
+class UsedRules final : public Observer {
+ public:
+  explicit UsedRules(const std::vector<Rule>* rules) : table_(rules) {}
+
+  void OnTransmission(Time at, const Transmission& transmission,
+                      const Message& message) override {
+    if (transmission.fate != Fate::kSent && transmission.fate != Fate::kLost)
+      return;
+    used_.insert(table_.Find(at, {.from = transmission.from,
+                                  .to = transmission.to,
+                                  .message = message.kind,
+                                  .instance = message.instance}));
+  }
+  bool Has(const Rule& rule) const { return used_.contains(&rule); }
+
+ private:
+  RuleTable table_;
+  std::set<const Rule*> used_;
+};
 
 }  // namespace
 
@@ -60,6 +83,19 @@ std::vector<std::string> UnfiredActions(const Scenario& scenario,
                                         const RunResult& run) {
   std::vector<std::string> warnings;
   if (run.violation.has_value()) return warnings;
+  const std::vector<Rule>& rules = scenario.plan.rules;
+  if (DeclarationOf(scenario.plan.config.mode) != nullptr && !rules.empty()) {
+    UsedRules used(&rules);
+    Observer* const observers[] = {&used};
+    Simulate(scenario, observers);
+    for (size_t i = 0; i < rules.size(); ++i) {
+      if (used.Has(rules[i])) continue;
+      warnings.push_back(
+          absl::StrCat("rule ", i + 1,
+                       " matched no message; the nodes' timing may have "
+                       "changed, so this run says little about the bug"));
+    }
+  }
   for (size_t i = 0; i < scenario.action_places.size(); ++i) {
     if (run.fired[i]) continue;
     const std::string warning =

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "sim/observe/json_fields.h"
 #include "sim/scenario/words.h"
 #include "sim/scenario/writer.h"
 
@@ -81,7 +82,7 @@ struct ActionWriter {
       return AddWrite(*write, fields);
     }
     if (const Call* call = std::get_if<Call>(&ask.command)) {
-      fields.Word("words", call->words);
+      fields.Json("words", call->words);
       return action.Message("call", fields);
     }
     const Get* get = std::get_if<Get>(&ask.command);
@@ -260,6 +261,10 @@ Fields SayOf(const Writer& writer, const Say& say, NodeSet to) {
   const Message& message = say.message;
   fields.Node("by", say.liar);
   fields.Nodes("to", to);
+  if (CarriesJson(message.kind)) {
+    fields.Json("body", message.payload.bytes());
+    return fields;
+  }
   if (IsOfAnotherProgram(message.kind)) {
     fields.Word("own_kind", MessageKindName(message.kind));
   } else {

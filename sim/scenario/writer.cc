@@ -67,6 +67,16 @@ void Fields::Sentence(absl::string_view name, absl::string_view text) {
   Symbol(name, absl::StrCat(value, Quote(text)));
 }
 
+void Fields::Json(absl::string_view name, absl::string_view value) {
+  if (value.find('"') == absl::string_view::npos) return Word(name, value);
+  const std::string escaped =
+      IsText(value) ? absl::Utf8SafeCEscape(value) : absl::CEscape(value);
+  Symbol(name, absl::StrCat("'",
+                            absl::StrReplaceAll(
+                                escaped, {{"\\\"", "\""}, {"\\\\", "\\\\"}}),
+                            "'"));
+}
+
 void Fields::Bytes(absl::string_view name, absl::string_view bytes) {
   // Each may take four columns.
   constexpr size_t kPerLine = 20;

@@ -28,6 +28,8 @@ namespace distdb::sim {
 class Fields {
  public:
   void Word(absl::string_view name, absl::string_view value);  // Quoted.
+  // The same in single quotes, if that spares escapes.
+  void Json(absl::string_view name, absl::string_view value);
   // In several lines where it is long. Of a file, not of a message within it.
   void Sentence(absl::string_view name, absl::string_view text);
   // The same for any bytes.

@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/payload.h"
+#include "sim/observe/json_fields.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/settings.h"
 #include "sim/shrink/departures.h"
@@ -146,7 +147,8 @@ void NameValues(Scenario& scenario) {
   };
   for (const Action& action : scenario.plan.actions) {
     const Say* say = std::get_if<Say>(&action.body);
-    if (say == nullptr || say->proposed) continue;
+    if (say == nullptr || say->proposed || CarriesJson(say->message.kind))
+      continue;
     if (CarriesPayload(say->message.kind)) {
       name(say->message.payload);
     } else if (CarriesDigest(say->message.kind)) {

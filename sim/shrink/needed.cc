@@ -162,9 +162,8 @@ class Search {
 std::string TellNeeded(const Scenario& scenario, Property property,
                        const std::string& shrink_command) {
   if (CountDecisive(scenario) > kDecisiveMax) {
-    return absl::StrCat(
-        "To find the Byzantine messages and faults that cause it:\n  ",
-        shrink_command, "\n");
+    return absl::StrCat("To find the events that cause it:\n  ", shrink_command,
+                        "\n");
   }
   return Search(scenario, property).Tell();
 }

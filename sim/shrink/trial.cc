@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "sim/plan/latency.h"
 #include "sim/scenario/run.h"
 #include "sim/shrink/edit.h"
+#include "sim/shrink/tolerance.h"
 
 namespace distdb::sim {
 namespace {
@@ -81,6 +83,9 @@ bool Trial::Run(const Scenario& scenario, uint64_t events_max,
   LateFsyncs fsyncs(scenario.plan.heal_at);
   std::vector<Observer*> observers;
   if (IsLiveness(property_)) observers.push_back(&fsyncs);
+  std::optional<Tolerance> tolerance;
+  if (DeclarationOf(scenario.plan.config.mode) != nullptr)
+    observers.push_back(&tolerance.emplace(&scenario.plan));
   if (events_max < scenario.plan.events_max) {
     Scenario shorter = scenario;
     shorter.plan.events_max = events_max;
@@ -88,6 +93,8 @@ bool Trial::Run(const Scenario& scenario, uint64_t events_max,
   } else {
     result = Simulate(scenario, observers);
   }
+  if (tolerance.has_value())
+    last_kept_ = tolerance->Kept(IsLiveness(property_));
   late_fsync_ = fsyncs.LongestUntil(result.end);
   events_left_ -= std::min(events_left_, result.events + kEventsOfStart);
   return true;
@@ -112,6 +119,9 @@ bool Trial::Begin(const Scenario& scenario) {
   RunResult run;
   if (!Breaks(scenario, kUnlimited, run)) return false;
   shown_events_ = run.events;
+  must_keep_ = last_kept_;
+  if (DeclarationOf(scenario.plan.config.mode) != nullptr)
+    cause_ = run.violation->where;
   if (!late_fsync_max_.has_value())
     late_fsync_max_ = std::max(late_fsync_, WriteLatency(scenario.plan));
   has_control_ = HasBlame(scenario) && HoldsWithoutBlame(scenario, kUnlimited);
@@ -125,6 +135,9 @@ bool Trial::ShowsWithItsSeed(const Scenario& scenario) {
           : kUnlimited;
   RunResult run;
   if (!Breaks(scenario, events_max, run)) return false;
+  if ((must_keep_ & ~last_kept_).any() ||
+      cause_.value_or(run.violation->where) != run.violation->where)
+    return false;
   if (IsLiveness(property_) && late_fsync_ > late_fsync_max_) return false;
   // Only the end of a run shows whether it is live.
   if (has_control_ &&

@@ -7,15 +7,19 @@
 // A liveness violation does not count if an fsync after the healing takes longer than any did at
 // first. One that was recorded to end at a fixed time would otherwise become the cause.
 //
+// In a declared mode, the run must stay within the declaration, and a crash must keep its cause.
+//
 // Any change to a scenario with random faults shifts all of them. So a trial may
 // also try other seeds for it, and accepts no run that is much longer.
 
 #ifndef DISTDB_SIM_SHRINK_TRIAL_H_
 #define DISTDB_SIM_SHRINK_TRIAL_H_
 
+#include <bitset>
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 
 #include "core/types.h"
 #include "sim/observe/verdict.h"
@@ -70,6 +74,10 @@ class Trial {
   // Whether the planted bug, or the unsafe quorums, are what is to blame.
   bool has_control_ = false;
   bool keeps_budget_ = false;
+  // Of Tolerance::Kept: in the last run, and in the first.
+  std::bitset<3> last_kept_;
+  std::bitset<3> must_keep_;
+  std::optional<std::string> cause_;
 };
 
 }  // namespace distdb::sim

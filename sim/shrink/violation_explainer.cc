@@ -287,7 +287,8 @@ std::string ViolationExplainer::TellOf(NodeId node, const InstanceId& id) {
 std::string ViolationExplainer::Explain(const Violation& violation) {
   std::string text;
   const std::string phrase = PropertyPhrase(violation.property);
-  if (!phrase.empty()) {
+  // These speak of deliveries, and a declared mode has decisions.
+  if (!phrase.empty() && DeclarationOf(plan_.config.mode) == nullptr) {
     text = absl::StrCat(PropertyName(violation.property), " says that ", phrase,
                         ".\n");
   }

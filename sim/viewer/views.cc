@@ -22,7 +22,8 @@ Views::Views(const ViewFlags& flags, const Terminal& terminal, const Plan* plan,
                                 .lines_max = kLinesMax,
                                 .focus = flags.focus,
                                 .up = up,
-                                .mark = mark},
+                                .mark = mark,
+                                .declared = DeclarationOf(plan->config.mode)},
                    names);
   }
   if (flags.transcript) {

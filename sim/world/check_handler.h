@@ -6,6 +6,7 @@
 
 #include <stdexcept>
 #include <string>
+#include <utility>
 
 #include "core/check.h"
 
@@ -15,6 +16,8 @@ namespace distdb::sim {
 // source.
 struct CheckFailed : std::runtime_error {
   explicit CheckFailed(const CheckFailure& failure);
+  CheckFailed(const std::string& text, std::string place)
+      : std::runtime_error(text), where(std::move(place)) {}
 
   std::string where;  // "core/journal.h:70: size_ > 0".
 };

@@ -98,7 +98,8 @@ void Clients::HearReply(NodeId node, RequestId request, bool is_done) {
     wanted_.erase(found);
     return;
   }
-  const Duration pause = kAskAgainAfter << std::min(found->tries, kDoublings);
+  const Duration pause = AtScaleOf(run_.plan.config.mode, kAskAgainAfter)
+                         << std::min(found->tries, kDoublings);
   ++found->tries;
   run_.agenda.Push(run_.now() + pause, Agenda::Kind::kRequest, node, NodeId(),
                    found->number);

@@ -7,13 +7,15 @@
 namespace distdb::sim {
 namespace {
 
-constexpr Duration kLookInterval = 50 * kMillisecond;
+Duration LookInterval(const Plan& plan) {
+  return AtScaleOf(plan.config.mode, 50 * kMillisecond);
+}
 
 }  // namespace
 
 void Ending::Begin(Time last_ask) {
   last_ask_ = last_ask;
-  run_.agenda.Push(run_.now() + kLookInterval, Agenda::Kind::kLook);
+  run_.agenda.Push(run_.now() + LookInterval(run_.plan), Agenda::Kind::kLook);
 }
 
 bool Ending::Look() {
@@ -31,7 +33,7 @@ bool Ending::Look() {
   if (has_lingered || in_vain >= run_.plan.settle_time) {
     return true;
   }
-  run_.agenda.Push(run_.now() + kLookInterval, Agenda::Kind::kLook);
+  run_.agenda.Push(run_.now() + LookInterval(run_.plan), Agenda::Kind::kLook);
   return false;
 }
 

@@ -12,6 +12,7 @@
 #include "core/owed_tick.h"
 #include "core/replica.h"
 #include "sim/adversary/signatures.h"
+#include "sim/plan/declaration.h"
 #include "sim/world/disk.h"
 #include "sim/world/message_slab.h"
 #include "sim/world/node_clock.h"
@@ -31,6 +32,9 @@ struct Host {
   NodeSigner signer;
   // Null while the node is down, and for liars.
   std::unique_ptr<Replica> replica = nullptr;
+  // That replica's, if it has one, and how many of its decisions the observers know.
+  const Decider* decider = nullptr;
+  size_t told_decisions = 0;
   // In runs with epoch changes, it starts with this instead of Plan::config.
   std::optional<Config> epoch_config = {};
   bool died = false;  // For good.

@@ -39,6 +39,7 @@ Arrivals Network::ArrivalsBy(const Rule& rule, Time now, size_t link) const {
   const auto at = [&](const std::optional<Time>& moment) {
     return moment.has_value() && *moment > now ? *moment : calm + rule.delay;
   };
+  if (rule.again.has_value()) faults_->Count(FaultName::kLateDuplicate);
   arrivals.copies =
       rule.again.has_value() ? 2 : std::min(rule.copies, uint32_t{2});
   arrivals.at[0] = at(rule.arrives);

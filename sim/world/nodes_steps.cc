@@ -57,6 +57,13 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
   }
   run_.audience.TellStep(run_.now(), node, event, effects_, has_effects_,
                          *host.replica);
+  while (host.decider != nullptr &&
+         host.told_decisions < host.decider->decisions().size()) {
+    const auto& [slot, value] =
+        host.decider->decisions()[host.told_decisions++];
+    for (Observer* observer : run_.audience.all())
+      observer->OnDecision(run_.now(), node, slot, value);
+  }
   if (script_.HearsSteps()) {
     script_.HearStep(node, event, effects_, host.disk.records());
     const std::optional<Leadership> known = host.replica->replicator().Leads();

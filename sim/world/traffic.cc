@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/always_inline.h"
+#include "sim/observe/json_fields.h"
 #include "sim/world/wire.h"
 
 namespace distdb::sim {
@@ -16,6 +17,8 @@ Traffic::Traffic(RunState* run, const Channels* channels, DelayPicker* picker)
       network_(&run->plan, run->chooser, &run->faults),
       transits_(run) {
   network_.SetDelayPicker(picker);
+  const Declaration* const declared = DeclarationOf(run->plan.config.mode);
+  partitions_only_delay_ = declared != nullptr && !declared->tolerates_loss;
   if (run->plan.overload.IsOn())
     queues_ = std::make_unique<LinkQueues>(run, channels, &messages_);
 }
@@ -24,7 +27,7 @@ uint32_t Traffic::DigestClass(const Message& message) {
   if (CarriesDigest(message.kind)) {
     return run_.names.Name(message.instance, message.digest).klass;
   }
-  if (CarriesPayload(message.kind)) {
+  if (CarriesPayload(message.kind) && !CarriesJson(message.kind)) {
     const Digest digest =
         run_.digester->Compute(message.instance, message.payload.bytes());
     return run_.names.Name(message.instance, digest).klass;
@@ -77,7 +80,7 @@ DISTDB_ALWAYS_INLINE void Traffic::SendTo(NodeId from, NodeId to, Slot slot,
     transmission.fate = Fate::kChannelDown;
     return Tell(transmission, messages_[slot]);
   }
-  if (partitions_.IsCut(from, to)) {
+  if (partitions_.IsCut(from, to) && !partitions_only_delay_) {
     run_.Count(FaultName::kCut);
     transmission.fate = Fate::kCut;
     return Tell(transmission, messages_[slot]);
@@ -238,10 +241,12 @@ void Traffic::ReleaseStale(NodeId a, NodeId b) {
 
 bool Traffic::MustHold(uint64_t place) {
   const Transmission& transmission = under_way_[place].transmission;
-  if (partitions_.UnderWay(transmission.from, transmission.to) !=
-      Partition::UnderWay::kHeld) {
-    return false;
-  }
+  const Partition::UnderWay fate =
+      partitions_.UnderWay(transmission.from, transmission.to);
+  const bool is_held = fate == Partition::UnderWay::kHeld ||
+                       (partitions_only_delay_ &&
+                        partitions_.IsCut(transmission.from, transmission.to));
+  if (!is_held) return false;
   run_.Count(FaultName::kHeldMessage);
   held_.push_back(place);
   return true;

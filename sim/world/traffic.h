@@ -90,6 +90,8 @@ class Traffic {
   }
   // What partitions hold arrives now, unless another one holds it.
   void ReleaseHeld();
+  // The same places, in order, for a caller that lets them arrive itself.
+  std::vector<uint64_t> TakeHeld() { return std::exchange(held_, {}); }
   // These two have a new channel, on which what outlived the last one arrives.
   void ReleaseStale(NodeId a, NodeId b);
 
@@ -127,6 +129,7 @@ class Traffic {
   Eavesdropper eavesdropper_;
   Transits transits_;
   Partitions partitions_;
+  bool partitions_only_delay_ = false;
   MessageSlab messages_;
   std::unique_ptr<LinkQueues> queues_;
   std::vector<Copy> under_way_;

@@ -88,6 +88,11 @@ bool Turns::MakeWait(const Agenda::Entry& entry) {
   return true;
 }
 
+void Turns::PutFirst(uint64_t place) {
+  lines_[traffic_.ReceiverAt(place).value()].waiting.push_front(
+      {.kind = Agenda::Kind::kArrival, .number = static_cast<uint32_t>(place)});
+}
+
 std::optional<Agenda::Entry> Turns::Next(NodeId node) {
   Line& line = lines_[node.value()];
   while (!line.waiting.empty() && !line.IsStopped() &&

@@ -27,6 +27,8 @@ class Turns {
   bool MayWait() const { return may_wait_; }
   // `entry` has come up. Returns whether it must wait; then it is kept here.
   bool MakeWait(const Agenda::Entry& entry);
+  // This message arrives before all that waits at its receiver.
+  void PutFirst(uint64_t place);
   // The next entry that `node` can take now, if any. Nothing more comes up once
   // a property is broken.
   std::optional<Agenda::Entry> Next(NodeId node);

@@ -9,6 +9,7 @@
 #include "core/check.h"
 #include "sim/checkers/claims.h"
 #include "sim/plan/changes.h"
+#include "sim/plan/declaration.h"
 #include "sim/world/admissions.h"
 #include "sim/world/check_handler.h"
 #include "sim/world/epoch_operator.h"
@@ -382,7 +383,20 @@ void World::ScheduleRetries(NodeId node) {
   }
 }
 
+NodeSet World::PutHeldFirst() {
+  const Declaration* const declared = DeclarationOf(run_.plan.config.mode);
+  NodeSet receivers;
+  if (declared == nullptr || declared->tolerates_reordering) return receivers;
+  const std::vector<uint64_t> held = traffic_.TakeHeld();
+  for (auto place = held.rbegin(); place != held.rend(); ++place) {
+    receivers.Insert(traffic_.ReceiverAt(*place));
+    turns_.PutFirst(*place);
+  }
+  return receivers;
+}
+
 void World::SetPartition(const Partition& partition) {
+  const NodeSet receivers = partition.begins ? NodeSet() : PutHeldFirst();
   traffic_.SetPartition(partition);
   const uint64_t whole = partition.side.bits() | partition.bridges.bits();
   const NodeSet rest(NodeSet::FirstN(run_.plan.nodes()).bits() & ~whole);
@@ -390,6 +404,7 @@ void World::SetPartition(const Partition& partition) {
     observer->OnPartition(run_.now(), partition.side, rest, partition.begins,
                           partition.one_way);
   }
+  for (const NodeId node : receivers) TakeTurn(node);
 }
 
 // --- The healing ---
@@ -399,6 +414,7 @@ void World::Heal() {
   run_.healed = true;
   if (run_.now() >= Time(3'600 * kSecond)) run_.Count(FaultName::kHours);
   traffic_.Heal();
+  for (const NodeId node : PutHeldFirst()) TakeTurn(node);
   NodeSet with_room = replicas;
   for (const LeftOut& out : run_.plan.left_out) {
     if (out.how == LeftOut::How::kFullDisk) with_room.Erase(out.node);

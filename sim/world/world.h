@@ -165,6 +165,9 @@ class World {
   void PerformAsk(const Ask& ask, uint32_t action);
   void ScheduleRetries(NodeId node);
   void SetPartition(const Partition& partition);
+  // For a mode that tolerates no reordering: what partitions held is older than all that waits at a
+  // paused node, and so goes first. Returns the receivers, which have yet to take their turns.
+  NodeSet PutHeldFirst();
   void Heal();
   void LeaveOut(const LeftOut& out);
 

@@ -1,0 +1,33 @@
+// What the commands do with --exec (sim/external/README.md).
+
+#ifndef DISTDB_SIM_COMMAND_EXEC_H_
+#define DISTDB_SIM_COMMAND_EXEC_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/types/span.h"
+#include "sim/command/flags.h"
+#include "sim/run/run.h"
+
+namespace distdb::sim {
+
+// Adds the external mode if the arguments have --exec. Before anything looks at the modes.
+absl::Status AttachExec(absl::Span<const std::string> arguments);
+
+// " --exec='python3 node.py'", or "" without one.
+std::string ExecFlag();
+
+// RunSeed, which also repeats the first seeds, a sample and every failure, to check that the
+// nodes are deterministic. Throws ProgramError.
+RunResult RunExecSeed(uint64_t seed, const RunOptions& options);
+
+// Runs a command, and returns its exit code. Before `replay` and `shrink` it checks that their run
+// is deterministic, and writes the files of --inputs.
+absl::StatusOr<int> RunExec(const Flags& flags, int (*command)(const Flags&));
+
+}  // namespace distdb::sim
+
+#endif  // DISTDB_SIM_COMMAND_EXEC_H_

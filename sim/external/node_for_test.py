@@ -1,0 +1,232 @@
+"""Nodes for exec_test.py. The first argument names the class, and the others go to it."""
+
+import json
+import random
+import sys
+from collections import defaultdict
+from typing import Any
+
+Json = dict[str, Any]
+TIMEOUT = 10_000
+ARGUMENTS = sys.argv[2:]
+
+
+class Mute:
+    hello: Json = {"claims": ["Agreement"]}
+
+    def __init__(self, init: Json, out: Json) -> None:
+        self.me = init["node"]
+        self.peers = [node for node in range(init["nodes"]) if node != self.me]
+
+    def tell(self, out: Json, key: str = "send", **body: Any) -> None:
+        out[key] += [{"to": peer, "body": {"type": "Ping", **body}} for peer in self.peers]
+
+    def timer(self, event: Json, out: Json) -> None:
+        pass
+
+    def call(self, event: Json, out: Json) -> None:
+        pass
+
+    def message(self, event: Json, out: Json) -> None:
+        pass
+
+
+class Polite(Mute):
+    hello: Json = {}
+
+    def call(self, event: Json, out: Json) -> None:
+        out["reply"].append({"id": event["id"]})
+
+
+class Restless(Polite):
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        self.timer(init, out)
+
+    def timer(self, event: Json, out: Json) -> None:
+        out["wake"] = 0
+
+
+class Watch(Polite):
+    """Numbers its messages, and fails at each fault that its first argument does not list."""
+
+    hello = {"tolerates": "".join(ARGUMENTS[1:]).replace(",", " ").split()}
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        self.life, self.sent = init["random"], 0
+        self.seen: dict[Any, list[int]] = defaultdict(list)
+        out["write"].append("started")
+        if init["disk"]:
+            self.note("restart", out)
+        self.timer(init, out)
+
+    def note(self, fault: str, out: Json) -> None:
+        if fault not in ARGUMENTS[0]:
+            out["fail"] = fault
+
+    def timer(self, event: Json, out: Json) -> None:
+        self.sent += 1
+        self.tell(out, life=self.life, number=self.sent)
+        out["wake"] = event["now"] + TIMEOUT // 2
+
+    def message(self, event: Json, out: Json) -> None:
+        seen, number = self.seen[event["from"], event["body"]["life"]], event["body"]["number"]
+        if number in seen:
+            self.note("duplication", out)
+        elif number < max(seen, default=0):
+            self.note("reordering", out)
+        elif number > max(seen, default=0) + 1 and "reordering" not in ARGUMENTS[0]:
+            self.note("loss", out)
+        seen.append(number)
+
+
+class Count(Polite):
+    """Stores each number that it sends, so that it never sends one twice."""
+
+    hello = {"tolerates": ["loss", "restart"]}
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        self.count = max(init["disk"], default=0)
+        self.last: dict[int, int] = defaultdict(int)
+
+    def call(self, event: Json, out: Json) -> None:
+        super().call(event, out)
+        self.count += 1
+        out["write"].append(self.count)
+        self.tell(out, ARGUMENTS[0], count=self.count)
+
+    def message(self, event: Json, out: Json) -> None:
+        if event["body"]["count"] <= self.last[event["from"]]:
+            out["fail"] = "a peer counts again"
+        self.last[event["from"]] = event["body"]["count"]
+
+
+class Sign(Polite):
+    """Passes signed notes on, and fails if one in its own name is not what it has signed."""
+
+    hello = {"tolerates": ["byzantine"]}
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        self.text = init["random"]
+
+    def call(self, event: Json, out: Json) -> None:
+        super().call(event, out)
+        self.tell(out, note={"signer": self.me, "author": self.me, "text": self.text})
+
+    def message(self, event: Json, out: Json) -> None:
+        note = event["body"]["note"]
+        author = note["signer" if ARGUMENTS[0] == "checked" else "author"]
+        if author == self.me and note["text"] != self.text:
+            out["fail"] = "forged"
+        elif author == event["from"]:
+            out["send"].append({"to": author, "body": event["body"]})
+
+
+class Local(Mute):
+    """Keeps its keys to itself, and sends heartbeats."""
+
+    hello = {"workload": "lin-kv"}
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        self.values: dict[int, int] = {}
+        self.timer(init, out)
+
+    def timer(self, event: Json, out: Json) -> None:
+        self.tell(out)
+        out["wake"] = event["now"] + TIMEOUT // 4
+
+    def call(self, event: Json, out: Json) -> None:
+        op = event["op"]
+        if op["type"] == "write":
+            self.values[op["key"]] = op["value"]
+        value = False if op["type"] == "cas" else self.values.get(op["key"])
+        out["reply"].append({"id": event["id"], "value": value})
+
+
+class Shared(Mute):
+    """Passes every operation to node 0, which has the keys."""
+
+    hello = {"workload": "lin-kv", "tolerates": ["byzantine"], "claims": ["Linearizability"]}
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        self.values: dict[int, int] = {}
+
+    def call(self, event: Json, out: Json) -> None:
+        out["send"].append({"to": 0, "body": {**event, "type": "Ping"}})
+
+    def message(self, event: Json, out: Json) -> None:
+        body = event["body"]
+        if "op" not in body:
+            out["reply"].append({"id": body["id"], "value": body["value"]})
+            return
+        op = body["op"]
+        value: Any = self.values.get(op["key"])
+        if op["type"] == "cas":
+            value = value == op["from"]
+        if op["type"] == "write" or value is True:
+            self.values[op["key"]] = op.get("value", op.get("to"))
+        answer = {"type": "Ping", "id": body["id"], "value": value}
+        out["send"].append({"to": event["from"], "body": answer})
+
+
+class Mistake(Polite):
+    hello = {"tolerates": ["los"]} if ARGUMENTS == ["hello"] else {}
+    calls = 0
+
+    def call(self, event: Json, out: Json) -> None:
+        super().call(event, out)
+        Mistake.calls += 1
+        markup = "</script><b>\x1b[31m"
+        mistake = ARGUMENTS[0]
+        if mistake == "shuffle":
+            random.shuffle(self.peers)
+            self.tell(out, **dict(random.sample([("a", 1), ("b", 2), ("c", 3)], 3)))
+        elif mistake == "markup":
+            self.tell(out, text=markup)
+            out["decide"].append({"slot": markup, "value": markup})
+        elif mistake in ("print", "twice"):
+            print("debug" if mistake == "print" else json.dumps(out))
+        elif mistake == "no_flush":
+            sys.stdin.readline()
+        elif mistake == "raise":
+            raise KeyError("term")
+        while mistake == "spin":
+            pass
+        answers: dict[str, Json] = {
+            "key": {"snd": []},
+            "receiver": {"send": [{"to": 99, "body": {"type": "Ping"}}]},
+            "type": {"send": [{"to": 0, "body": {"type": "Pong"}}]},
+            "shape": {"send": {"to": 0}},
+            "oversized": {"write": ["x" * (17 << 20 if mistake == "oversized" else 0)]},
+            "random": {"write": [random.random()]},
+            "stale": {"write": [Mistake.calls]},
+        }
+        out.update(answers.get(mistake, {}))
+
+    def message(self, event: Json, out: Json) -> None:
+        if "text" in event["body"]:
+            out["fail"] = event["body"]["text"]
+
+
+def main() -> None:
+    kind = globals()[sys.argv[1].title()]
+    node = None
+    for line in sys.stdin:
+        event = json.loads(line)
+        out: Json = defaultdict(list, step=event["step"])
+        if event["event"] == "hello":
+            out.update({"types": ["Ping"], "workload": "propose", "timeout": TIMEOUT, **kind.hello})
+        elif event["event"] == "init":
+            node = kind(event, out)
+        else:
+            getattr(node, event["event"])(event, out)
+        print(json.dumps(out), flush=True)
+
+
+if __name__ == "__main__":
+    main()

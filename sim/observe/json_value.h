@@ -1,0 +1,45 @@
+// JsonValue: parsed JSON that loses nothing. Numbers keep their digits, so a hash of 256 bits
+// survives. Members are sorted by key, so equal values have equal texts.
+
+#ifndef DISTDB_SIM_OBSERVE_JSON_VALUE_H_
+#define DISTDB_SIM_OBSERVE_JSON_VALUE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+
+namespace distdb::sim {
+
+struct JsonValue {
+  enum class Kind : uint8_t { kNull, kBool, kNumber, kString, kArray, kObject };
+
+  Kind kind = Kind::kNull;
+  std::string text =
+      {};  // Of a string, or a number or boolean as it was written.
+  std::string key = {};               // Where it is the member of an object.
+  std::vector<JsonValue> items = {};  // Elements or members.
+
+  // Null if it has no such member, or if that is null.
+  const JsonValue* Find(absl::string_view member) const;
+  std::optional<int64_t> Integer() const;
+  void SortMembers();
+  // As JSON on one line.
+  std::string Text() const;
+};
+
+absl::StatusOr<JsonValue> ParseJson(absl::string_view text);
+
+// For diagrams. An object with a type reads `Vote term=2 log=[1 2]`.
+std::string DescribeJson(const JsonValue& value);
+// The same, or the escaped text if that is not JSON.
+std::string DescribeJsonText(absl::string_view text);
+
+bool IsUtf8Text(absl::string_view text);
+
+}  // namespace distdb::sim
+
+#endif  // DISTDB_SIM_OBSERVE_JSON_VALUE_H_

@@ -1,0 +1,71 @@
+// Declaration: what a custom protocol tells the simulator about itself, beyond its ModeRow.
+//
+//   AddMode(kPaxos);
+//   sim::Declare(kPaxos.mode, {.timeout = 50 * kMillisecond, .tolerates_restart = false});
+//
+// The faults of a declared mode follow from this alone. They last for multiples of its timeout,
+// and neither a seed nor the shrinker injects one that it does not tolerate. Every Byzantine node
+// runs as twins, and gets requests from the mode's ClientModel, which it must have.
+//
+// Public: programs of other workspaces include this header, and what it names.
+
+#ifndef DISTDB_SIM_PLAN_DECLARATION_H_
+#define DISTDB_SIM_PLAN_DECLARATION_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/types/span.h"
+#include "core/config.h"
+#include "core/node_set.h"
+#include "core/types.h"
+
+namespace distdb::sim {
+
+struct RunStart {
+  uint64_t seed = 0;  // For the protocol's keys, settings and randomness.
+  NodeSet byzantine;
+};
+
+struct Declaration {
+  // The protocol's time scale, such as its election timeout.
+  Duration timeout = 20 * kMillisecond;
+  // Without it, a partition only delays messages.
+  bool tolerates_loss = true;
+  bool tolerates_duplication = true;
+  bool tolerates_reordering = true;
+  bool tolerates_restart = true;  // Requires loss.
+  // Called before the nodes of each run are created.
+  void (*begin_run)(const RunStart& run) = nullptr;
+
+  // After the faults, a request is repeated at this interval, and must succeed within the next.
+  Duration RequestTimeout() const { return 20 * timeout; }
+  Duration SettleTime() const { return 300 * timeout; }
+};
+
+// To be called before Main.
+void Declare(Mode mode, const Declaration& declaration);
+// Null if the mode has none.
+const Declaration* DeclarationOf(Mode mode);
+// A time that suits the default timeout, in proportion to the mode's.
+Duration AtScaleOf(Mode mode, Duration time);
+
+// The replicator of a declared mode also derives from this to be checked for Agreement, Totality
+// and Integrity (checkers/decisions.h).
+class Decider {
+ public:
+  struct Decided {
+    std::string slot;
+    std::string value;
+  };
+
+  // All that this process has decided, in order.
+  virtual absl::Span<const Decided> decisions() const = 0;
+
+ protected:
+  ~Decider() = default;
+};
+
+}  // namespace distdb::sim
+
+#endif  // DISTDB_SIM_PLAN_DECLARATION_H_
