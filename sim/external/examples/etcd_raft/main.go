@@ -141,6 +141,10 @@ func (n *node) receive(from uint64, b body) {
 }
 
 func (n *node) send(m message) {
+	if m.Type.String() == "MsgSnap" { // There is only the initial one, which every node has.
+		n.raft.ReportSnapshot(number(m.To), raft.SnapshotFinish)
+		return
+	}
 	b := body{Type: m.Type.String()[len("Msg"):], Term: number(m.Term), LogTerm: number(m.LogTerm),
 		Index: number(m.Index), Commit: number(m.Commit), Hint: number(m.RejectHint),
 		Reject: convert[struct{ Reject bool }](object{"reject": m.Reject}).Reject, Context: m.Context}
