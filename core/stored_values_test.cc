@@ -186,6 +186,31 @@ TEST_P(StoredValuesTest, ASnapshotKeepsItsValuesWhileItIsSent) {
   EXPECT_EQ(cluster_.Get(kAway, "k0"), ValueOf(0, 30));
 }
 
+TEST_P(StoredValuesTest, AShortOutageOfTheOnlySourceRepeatsNoTransfer) {
+  int headers = 0;
+  int dropped = 0;
+  bool is_out = true;
+  cluster_.DropWhere([&](const testing::InFlight& sent) {
+    headers += dropped > 0 && sent.message.kind == MessageKind::kSnapshot;
+    const bool drops = is_out && sent.message.kind == MessageKind::kValues;
+    dropped += drops;
+    return drops;
+  });
+  cluster_.Restart(kAway);
+  for (int step = 0; dropped == 0; ++step) {
+    ASSERT_LT(step, 600);
+    cluster_.Run(100 * kMillisecond);
+  }
+  cluster_.Run(4 * kSecond);
+  is_out = false;
+  cluster_.Run(60 * kSecond);
+  EXPECT_EQ(cluster_.Get(kAway, "k0"), ValueOf(0, 30));
+  // Mode ordered turns to another source.
+  if (GetParam() == Mode::kRaft) {
+    EXPECT_EQ(headers, 0);
+  }
+}
+
 TEST_P(StoredValuesTest, ASnapshotDoesNotRewriteTheValues) {
   size_t bytes = 0;
   size_t named = 0;

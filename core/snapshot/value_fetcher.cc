@@ -20,6 +20,10 @@ constexpr int kDoublingsMax = 10;
 // So long after an attempt, its values no longer keep their disk space.
 constexpr Duration kKeepTime = 120 * kSecond;
 
+Duration ResendDelay(Duration retry, int resends) {
+  return 2 * retry << std::max(resends - kResendsMax, 0);
+}
+
 void VisitNames(const Payload& run,
                 absl::FunctionRef<void(const EntryItem&)> visit) {
   const absl::Status status =
@@ -130,10 +134,13 @@ void ValueFetcher::Tick(const Store& store, Effects& effects) {
     Fail();
   } else if (in_transit_.Contains(source_)) {
     resend_at_ = now_ + 2 * retry_;
-  } else if (++resends_ > kResendsMax) {
-    Fail();
   } else {
-    Request(effects);
+    ++resends_;
+    // In Raft there is no other source to try, so it backs off before it repeats the transfer.
+    const bool may_back_off =
+        config_.mode == Mode::kRaft &&
+        ResendDelay(retry_, resends_) <= config_.resend_interval_max;
+    resends_ <= kResendsMax || may_back_off ? Request(effects) : Fail();
   }
 }
 
@@ -178,7 +185,7 @@ void ValueFetcher::Advance(Effects& effects) {
 }
 
 void ValueFetcher::Request(Effects& effects) {
-  resend_at_ = now_ + 2 * retry_;
+  resend_at_ = now_ + ResendDelay(retry_, resends_);
   effects.send.push_back(
       {NodeSet::Of(source_), WantMessage(config_, {index_, run_}, wanted_)});
 }
