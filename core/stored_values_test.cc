@@ -201,7 +201,7 @@ TEST_P(StoredValuesTest, AShortOutageOfTheOnlySourceRepeatsNoTransfer) {
     ASSERT_LT(step, 600);
     cluster_.Run(100 * kMillisecond);
   }
-  cluster_.Run(4 * kSecond);
+  cluster_.Run(3 * kSecond);  // Four resends without backoff take one second.
   is_out = false;
   cluster_.Run(60 * kSecond);
   EXPECT_EQ(cluster_.Get(kAway, "k0"), ValueOf(0, 30));
