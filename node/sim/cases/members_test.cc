@@ -177,7 +177,6 @@ TEST_F(MembersTest, AMachineThatNeverCameIsReplacedByAnother) {
   BringIn(3, {"replace", "3", "--host=127.0.0.3"});
 }
 
-// Meanwhile its log ends in a configuration that lacks it, and then in one with its predecessor.
 TEST_F(MembersTest, ANewMachineOutlastsAPowerCutAtEachStepOfCatchingUp) {
   for (int id = 2; id <= 3; ++id) {
     BringIn(id, {"add"});
