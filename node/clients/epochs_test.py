@@ -7,6 +7,7 @@ import re
 import shutil
 import signal
 import socket
+import tempfile
 import time
 import unittest
 import urllib.error
@@ -48,6 +49,10 @@ class EpochsTest(unittest.TestCase):
         self.assertFalse(cluster.change('remove', 3, kill_when=self.pauses))
         return blocked
 
+    def unblock(self, path):
+        """In one step, because a node that retries removes the directory once it is empty."""
+        path.rename(tempfile.mkdtemp(dir=self.cluster.folder))
+
     def test_grows_from_one_to_seven_and_shrinks_to_four_while_commands_are_killed(self):
         cluster = self.cluster
         draw = random.Random(os.environ.get('DISTDB_SEED', '1'))
@@ -88,10 +93,10 @@ class EpochsTest(unittest.TestCase):
         self.assertIn('`distdb members cancel`', status.splitlines()[0])
         self.assertIn('writes_paused: 1', status)
         # Now node 1 cannot save the RESUME, and must get it from a peer later.
-        shutil.rmtree(blocked[0])
+        self.unblock(blocked[0])
         last = blocked[1].rename(cluster.data / 'node-1/epoch.new')
         self.assertIn('Writes have resumed', self.members('cancel').stderr)
-        shutil.rmtree(last)
+        self.unblock(last)
         cluster.wait_for(1)
         self.assertIsNone(cluster.redis(1)('GET', 'refused'))
 
@@ -111,7 +116,7 @@ class EpochsTest(unittest.TestCase):
             reply = threads.submit(write)
             wait_for('the write to wait', lambda: cluster.status(1)['writes_queued'] == 1)
             for path in blocked:
-                shutil.rmtree(path)
+                self.unblock(path)
             cluster.change('remove', 3)
             self.assertEqual(reply.result(), 'OK')
 
