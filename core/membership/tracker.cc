@@ -57,7 +57,7 @@ bool Tracker::Observe(const Members& applied, const Members& last, Time now) {
   weak_quorum_ = QuorumInForce();
   for (const auto& [peer, each] : announcements_) MaybeBelieve(each);
   UpdateLeaving();
-  replaced_ = NodesOf(roster_).Where([&](NodeId node) {
+  replaced_ = NodesOf(roster_).Without(self_).Where([&](NodeId node) {
     return !TrustsOnlyFiles() && last.machines.contains(node) &&
            !Accepts(node, last.machines.at(node).key);
   });
@@ -66,7 +66,8 @@ bool Tracker::Observe(const Members& applied, const Members& last, Time now) {
 }
 
 NodeSet Tracker::Departing() const {
-  const NodeSet staying = applied_.All() | last_.All();
+  NodeSet staying = applied_.All() | last_.All();
+  if (IsJoining()) staying.Insert(self_);
   return NodesOf(roster_).Where(
       [&](NodeId node) { return !staying.Contains(node); });
 }
@@ -175,6 +176,8 @@ Roster Tracker::NextRoster() const {
     add(last_.machines);
   }
   if (later_.number > last_.number) add(later_.machines);
+  // A new machine also replays configurations that lack it, or name its predecessor.
+  if (roster[self_].machine.key != key()) roster[self_] = initial_.at(self_);
   return roster;
 }
 
@@ -193,7 +196,7 @@ Tracker::Update Tracker::Relink() {
       update.rekeyed.Insert(node);
     }
   }
-  DISTDB_CHECK(!roster_.empty(), "every configuration has a member");
+  DISTDB_CHECK(Accepts(self_, key()), "the roster names this machine");
   retired_ = applied_.gone;
   replaced_ = NodeSet();
   update.announces =

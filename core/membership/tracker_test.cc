@@ -246,6 +246,23 @@ TEST(TrackerTest, AReplacementReplaysItsPredecessorsConfigurationsAsAJoiner) {
   }
 }
 
+TEST(TrackerTest, ANewMachineKeepsItsOwnEntryInEveryEarlierConfiguration) {
+  const Members with_predecessor = ListAgain(Founders(), NodeId(0));
+  const Members without = ListWithout(with_predecessor, NodeId(3));
+  const Roster files =
+      RosterToJoin(With(without, 3, Arrival::kListens), NodeId(3));
+  for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
+    Tracker tracker(mode, NodeId(3), files, kSecond);
+    for (const Members& earlier : {with_predecessor, without}) {
+      tracker.Observe(earlier, earlier, Time());
+      EXPECT_EQ(tracker.relink_at(), Time());
+      EXPECT_TRUE(tracker.Relink().rekeyed.empty());
+      ASSERT_TRUE(tracker.roster().contains(NodeId(3)));
+      EXPECT_EQ(tracker.roster().at(NodeId(3)), files.at(NodeId(3)));
+    }
+  }
+}
+
 TEST(TrackerTest, JoiningEndsOnceTheLogNamesTheMachine) {
   const Members joined = With(Founders(), 4, Arrival::kListens);
   Tracker tracker(Mode::kRaft, NodeId(4), RosterToJoin(joined, NodeId(4)),

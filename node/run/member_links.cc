@@ -165,11 +165,7 @@ absl::Status MemberLinks::Configure(const membership::Roster& roster,
 
 membership::Tracker::Update MemberLinks::Update() {
   membership::Tracker::Update update = tracker_->Relink();
-  // A new machine also replays configurations that lack it, or name its predecessor.
-  membership::Roster roster = tracker_->roster();
-  const auto& own = tracker_->initial_roster().at(self());
-  if (!tracker_->Accepts(self(), own.machine.key)) roster[self()] = own;
-  failure_.Update(Configure(roster, tracker_->retired_keys()));
+  failure_.Update(Configure(tracker_->roster(), tracker_->retired_keys()));
   if (!may_change_ || !status().ok()) return update;
   const Replica& replica = local_.replica();
   // The watchers of an endpoint wait for every write.
