@@ -165,7 +165,6 @@ void LogFetcher::NoteViewEntered() {
   if (IsReceivingCommitted()) return;
   SetAside();
   Cancel();
-  timeout_ = 0;
 }
 
 void LogFetcher::Clear() {
@@ -362,7 +361,9 @@ LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
   DISTDB_CHECK(is_active_ && has_draft_, "only a running fetch is retried");
   const bool is_committed =
       fetch_.target.commit_index == fetch_.target.head.index;
-  if (IsFetching(node_.installed_view()) && !is_committed &&
+  // An answer that is only late would be wasted, and would delay the next one.
+  const bool has_timed_out = node_.now >= fetch_.asked_at + timeout_;
+  if (IsFetching(node_.installed_view()) && !is_committed && has_timed_out &&
       !IsReceivingCommitted()) {
     const std::vector<NamedLog> logs = NamedLogs(node_);
     const NamedLog* const log = FindCommitted(logs, node_.log.commit_index());
@@ -374,7 +375,7 @@ LogFetcher::Failure LogFetcher::Retry(Effects& effects) {
   const Duration interval = node_.CatchUpInterval();
   if (node_.now < fetch_.asked_at + interval) return Failure::kNone;
   if (is_committed) delays_[fetch_.source] += interval;
-  if (node_.now < fetch_.asked_at + timeout_) return Failure::kNone;
+  if (!has_timed_out) return Failure::kNone;
   const bool is_stalling =
       node_.peers.IsAnswering(fetch_.source, fetch_.asked_at, node_.now);
   if (is_stalling) {

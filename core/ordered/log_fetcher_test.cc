@@ -52,8 +52,11 @@ TEST_F(LogFetcherTest, KeepsATimeoutThatASlowLinkNeeds) {
     return round_trips;
   };
   EXPECT_GT(round_trips_to_fetch(1), 1);
-  for (uint32_t index = 2; index <= 8; ++index)
+  for (uint32_t index = 2; index <= 8; ++index) {
+    // A new view makes no link faster.
+    if (index % 2 == 1) fetcher_.NoteViewEntered();
     EXPECT_EQ(round_trips_to_fetch(index), 1);
+  }
 }
 
 TEST_F(LogFetcherTest, ASourceThatLacksTheFirstEntriesRaisesNoTimeout) {
@@ -260,6 +263,22 @@ TEST_F(SourceChoiceTest, ALogThatNobodyHoldsDiscreditsNoSource) {
   Stall();
   fetcher_.Cancel();
   EXPECT_EQ(FetchNext(), NodeId(2));
+}
+
+TEST_F(SourceChoiceTest, ACommittedLogReplacesNoRequestBeforeItsTimeout) {
+  const Place uncommitted{5, Digest{{1}}};
+  fetcher_.Fetch({1, uncommitted}, NodeId(1), effects_);
+  Pass(node_.CatchUpInterval());
+  fetcher_.Retry(effects_);
+  ASSERT_EQ(fetcher_.source(), NodeId(2));
+  TakeSent<Ask>();
+  const Place committed = After(Head(), Next());
+  for (const int voter : {1, 2}) Vote(voter, committed, committed.index);
+  fetcher_.Retry(effects_);
+  EXPECT_TRUE(TakeSent<Ask>().empty());
+  Pass(node_.CatchUpInterval());
+  fetcher_.Retry(effects_);
+  EXPECT_TRUE(fetcher_.IsFetching(committed));
 }
 
 TEST_F(SourceChoiceTest, ALeaderThatSeemsFarAwayGainsASourceNoTime) {
