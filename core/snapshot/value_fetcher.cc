@@ -133,7 +133,7 @@ void ValueFetcher::Tick(const Store& store, Effects& effects) {
     failures_ = std::min(failures_ + 1, kDoublingsMax);
     Fail();
   } else if (in_transit_.Contains(source_)) {
-    resend_at_ = now_ + 2 * retry_;
+    resend_at_ = now_ + ResendDelay(retry_, /*resends=*/0);
   } else {
     ++resends_;
     // In Raft there is no other source to try, so it backs off before it repeats the transfer.
@@ -210,7 +210,7 @@ void ValueFetcher::HandleValues(NodeId from, const Message& message,
   }
   if (digests.empty()) return;
   resends_ = 0;
-  resend_at_ = now_ + 2 * retry_;
+  resend_at_ = now_ + ResendDelay(retry_, /*resends=*/0);
   if (wanted_.empty()) patience_ -= now_ - requested_at_;
   unsynced_.push_back(std::move(digests));
   journal_.Append({.kind = RecordKind::kValues,
