@@ -42,7 +42,8 @@ Admission::Admission(const Config& config, size_t queued_bytes_max)
       request_timeout_(config.request_timeout),
       queued_bytes_max_(queued_bytes_max),
       // The replica would refuse more.
-      window_(TargetLatency(config), config.waiting_bytes_max / 2) {}
+      window_(TargetLatency(config), config.request_timeout,
+              config.waiting_bytes_max / 2) {}
 
 bool Admission::HasRoom(const Lane& lane, size_t bytes) const {
   if (!pause_.ok()) return false;
@@ -69,8 +70,20 @@ Time Admission::DeadlineOf(const WaitingWrite& write) const {
 
 Time Admission::ExpiryOf(const WaitingWrite& write) const {
   if (!write.has_deadline) return DeadlineOf(write);
-  const Duration needed = 2 * std::max(latency_, window_.allowed_latency());
-  return DeadlineOf(write) - std::min(needed, TimeoutOf(write) / 3);
+  return DeadlineOf(write) - std::min(TimeToCommit(), TimeoutOf(write) / 3);
+}
+
+Duration Admission::TimeToCommit() const {
+  return 2 * std::max(latency_, window_.allowed_latency());
+}
+
+// A client need not state its timeout. If the queue grows as long as that, each write would be
+// admitted just as its client leaves.
+bool Admission::IsAboutToBeAbandoned(const WaitingWrite& write) const {
+  const Time came = write.request.came;
+  return !write.has_deadline && !write.is_deferred &&
+         abandoned_arrival_.has_value() && came >= *abandoned_arrival_ &&
+         came < *abandoned_arrival_ + TimeToCommit();
 }
 
 bool Admission::WouldMissDeadline(const WaitingWrite& write) const {
@@ -131,9 +144,17 @@ void Admission::Shed(Lane& lane, const WaitingWrite& write, Time now) {
                                  "not applied; retry later"));
 }
 
+void Admission::Drop(Lane& lane, WriteId id) {
+  const Time front = lane.queue.Next().request.came;
+  const WaitingWrite write = lane.queue.Remove(id);
+  if (&lane == &ordinary_ && write.request.came < front + TimeToCommit())
+    abandoned_arrival_ = write.request.came;
+  Refuse(write, GivenUp());
+}
+
 void Admission::Cancel(const WriteId& id) {
   for (Lane* const lane : {&urgent_, &ordinary_}) {
-    if (lane->queue.Contains(id)) Refuse(lane->queue.Remove(id), GivenUp());
+    if (lane->queue.Contains(id)) Drop(*lane, id);
   }
 }
 
@@ -142,7 +163,7 @@ void Admission::Abandon(uint64_t connection, Time arrived_by) {
   const WaitingWrite* write = queue.FirstOf(connection);
   if (write == nullptr || write->request.came > arrived_by) return;
   for (; write != nullptr; write = queue.FirstOf(connection))
-    Refuse(queue.Remove(write->id()), GivenUp());
+    Drop(ordinary_, write->id());
 }
 
 void Admission::RefuseWritesOf(const std::set<std::string>& users,
@@ -225,6 +246,10 @@ void Admission::Serve(Lane& lane, Time now) {
     }
   }
   while (CanAdmit(lane)) {
+    if (&lane == &ordinary_ && IsAboutToBeAbandoned(queue.Next())) {
+      queue.Defer();
+      continue;
+    }
     WaitingWrite write = queue.Pop();
     // The timeout at the replica is what remains. 0 would stand for the default.
     write.request.timeout = std::max<Duration>(DeadlineOf(write) - now, 1);

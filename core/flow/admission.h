@@ -110,6 +110,10 @@ class Admission {
   Time DeadlineOf(const WaitingWrite& write) const;
   // After this, too little time is left to commit the write.
   Time ExpiryOf(const WaitingWrite& write) const;
+  Duration TimeToCommit() const;
+  // Refuses a write whose client has given up.
+  void Drop(Lane& lane, WriteId id);
+  bool IsAboutToBeAbandoned(const WaitingWrite& write) const;
   void Admit(Lane& lane, Request write, size_t bytes);
   void Refuse(const WaitingWrite& write, const absl::Status& why);
   void Shed(Lane& lane, const WaitingWrite& write, Time now);
@@ -131,6 +135,8 @@ class Admission {
   Duration latency_ = 0;  // Of the last round.
   Time progress_at_;
   std::optional<Backlog> backlog_;
+  // The arrival of the last write that was abandoned shortly before its turn.
+  std::optional<Time> abandoned_arrival_;
   Time overloaded_until_;
   uint64_t refusals_ = 0;
   std::vector<Request> admitted_;

@@ -20,12 +20,15 @@ namespace {
 constexpr int kNodes = 4;
 constexpr size_t kQueueBytes = 32 << 20;
 constexpr Duration kTarget = 100 * kMillisecond;
+constexpr Duration kTimeout = 5 * kSecond;
 
 struct Client {
   int node = 0;
   size_t bytes = 10'000;
   int per_second = 0;
   Sender sender = {.connection = 1, .has_deadline = true};
+  // If set, each write has its own connection, and is cancelled after so long.
+  Duration patience = 0;
 
   struct Tally {
     int served = 0;
@@ -41,7 +44,9 @@ class AdmissionTest : public ::testing::Test {
  protected:
   AdmissionTest() {
     for (uint32_t node = 0; node < kNodes; ++node)
-      nodes_.emplace_back(Config{.self = NodeId(node), .mode = Mode::kOrdered},
+      nodes_.emplace_back(Config{.self = NodeId(node),
+                                 .mode = Mode::kOrdered,
+                                 .request_timeout = kTimeout},
                           kQueueBytes);
   }
 
@@ -50,8 +55,13 @@ class AdmissionTest : public ::testing::Test {
     const WriteId id{ClientId(number), RequestId(++requests_)};
     const Write write{{{.kind = MutationKind::kPut,
                         .value = std::string(client.bytes, 'v')}}};
-    nodes_[client.node].Add({id.first, id.second, write, Time(), 5 * kSecond},
-                            client.sender, now_);
+    Sender sender = client.sender;
+    if (client.patience > 0) {
+      sender.connection = requests_ + 1'000;
+      departures_.emplace(now_ + client.patience, id);
+    }
+    nodes_[client.node].Add({id.first, id.second, write, Time(), kTimeout},
+                            sender, now_);
     return id;
   }
 
@@ -64,6 +74,11 @@ class AdmissionTest : public ::testing::Test {
       for (; !flying_.empty() && flying_.begin()->first <= now_;
            flying_.erase(flying_.begin()))
         Commit(flying_.begin()->second);
+      for (; !departures_.empty() && departures_.begin()->first <= now_;
+           departures_.erase(departures_.begin())) {
+        const WriteId id = departures_.begin()->second;
+        nodes_[clients_[id.first.value()].node].Cancel(id);
+      }
       for (size_t i = 0; i < clients_.size(); ++i) {
         const int rate = clients_[i].per_second;
         for (int64_t n = ms * rate / 1000; n < (ms + 1) * rate / 1000; ++n)
@@ -76,8 +91,10 @@ class AdmissionTest : public ::testing::Test {
   void Poll(Admission& node) {
     for (Request& write : node.TakeAdmitted(now_, {!flying_.empty(), kNodes})) {
       Client& client = clients_[write.client.value()];
-      EXPECT_LT(std::exchange(client.last_admitted, write.request),
-                write.request);
+      if (client.patience == 0) {
+        EXPECT_LT(std::exchange(client.last_admitted, write.request),
+                  write.request);
+      }
       free_at_ = std::max(free_at_, now_) +
                  static_cast<Duration>(client.bytes) * time_per_byte_;
       const Time done = free_at_ + delay_;
@@ -101,7 +118,8 @@ class AdmissionTest : public ::testing::Test {
     Reply reply = Answer(write.client, write.request, absl::OkStatus());
     reply.token = {origin, Seq(1)};
     nodes_[client.node].NoteAnswered(reply, now_);
-    ++client.tally.served;
+    if (client.patience == 0 || now_ < write.came + client.patience)
+      ++client.tally.served;
     client.tally.longest = std::max(client.tally.longest, now_ - write.came);
   }
 
@@ -123,6 +141,7 @@ class AdmissionTest : public ::testing::Test {
   std::deque<Admission> nodes_;
   std::vector<Client> clients_;
   std::multimap<Time, Request> flying_;
+  std::multimap<Time, WriteId> departures_;
   Time now_{kSecond};
   Time free_at_;
   Duration longest_in_flight_ = 0;
@@ -261,6 +280,41 @@ TEST_F(AdmissionTest, AWriteThatTimedOutKeepsItsRoomUntilTheReplicaMovesOn) {
   EXPECT_TRUE(
       node.TakeAdmitted(now_ + 3 * kSecond, {.has_writes = true}).empty());
   EXPECT_EQ(node.TakeAdmitted(now_, {.has_writes = false}).size(), 1u);
+}
+
+TEST_F(AdmissionTest, ClientsThatDoNotStateTheirTimeoutsStillGetTheCapacity) {
+  for (const int multiple : {2, 10}) {
+    for (const Duration other_patience : {kSecond, 2 * kSecond, 5 * kSecond}) {
+      OfferAtEachNode(50 * multiple);
+      for (Client& client : clients_) {
+        client.sender.has_deadline = false;
+        client.patience = 2 * kSecond;
+      }
+      clients_.push_back(clients_[0]);
+      clients_.back().per_second = 5;
+      clients_.back().patience = other_patience;
+      clients_.push_back({.per_second = 1, .sender = {.connection = 2}});
+      Run(10 * kSecond);
+      Run(20 * kSecond);
+      EXPECT_GT(Sum(&Client::Tally::served), 20 * 160) << multiple;
+      EXPECT_EQ(clients_.back().tally.refused, 0) << "it waits without limit";
+      EXPECT_GT(clients_.back().tally.served, 0);
+      for (Client& client : clients_) client.per_second = 0;
+      Run(30 * kSecond);
+    }
+  }
+}
+
+TEST_F(AdmissionTest, ABulkLoadOfSlowWritesStaysWithinTheRequestTimeout) {
+  clients_ = {{.sender = {.connection = 1}}};
+  time_per_byte_ = 5'000;
+  for (const int percent : {20, 30, 40, 55, 70, 90}) {
+    clients_[0].bytes = kTimeout / 100 * percent / time_per_byte_;
+    for (int i = 0; i < 8; ++i) Send(0);
+    Run(10 * kTimeout);
+    EXPECT_EQ(clients_[0].tally.served, 8) << percent;
+    EXPECT_LT(longest_in_flight_, kTimeout) << percent;
+  }
 }
 
 TEST_F(AdmissionTest, OnlyTheWaitingWritesOfAClientThatGaveUpAreDropped) {

@@ -33,8 +33,11 @@ bool MayBeQueue(const CongestionWindow::Round& round, Duration target) {
 
 }  // namespace
 
-CongestionWindow::CongestionWindow(Duration target, size_t bytes_max)
-    : target_(target), bytes_max_(std::max(bytes_max, kBytesMin)) {}
+CongestionWindow::CongestionWindow(Duration target, Duration timeout,
+                                   size_t bytes_max)
+    : target_(target),
+      timeout_(timeout),
+      bytes_max_(std::max(bytes_max, kBytesMin)) {}
 
 size_t CongestionWindow::Scaled(const Round& round, double factor_max) const {
   const double factor =
@@ -72,8 +75,14 @@ void CongestionWindow::Grow(const Round& round, Time now) {
   Round used = round;
   if (round.own_bytes + round.write_bytes > bytes_)
     used.own_bytes = std::max(round.own_bytes, bytes_);
+  const double in_time =
+      0.75 * static_cast<double>(timeout_) /
+      static_cast<double>(std::max<Duration>(round.latency, 1)) *
+      static_cast<double>(round.own_bytes);
+  const auto scaled = static_cast<double>(Scaled(used, /*factor_max=*/2));
   // The constant makes the windows of competing nodes converge.
-  const size_t confirmed = Scaled(used, /*factor_max=*/2) + kBytesMin / 2;
+  const size_t confirmed =
+      static_cast<size_t>(std::min(scaled, in_time)) + kBytesMin / 2;
   if (confirmed < bytes_ && now < used_at_ + kUnusedLatencies * allowed_)
     return;
   bytes_ = confirmed;

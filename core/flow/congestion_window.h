@@ -4,6 +4,7 @@
 // bottleneck. The caller times one write after another, and each is a *round*. After a timely round
 // the window grows to what the measured rate delivers within the allowed latency, and at most
 // doubles. After two late rounds in a row it shrinks likewise. A single one may be a hiccup.
+// It never grows so far that, at the measured rate, writes would come close to their timeout.
 //
 // The allowed latency is the target, or about twice the idle cluster's latency if that is more.
 // Any quick round lowers it. It rises only if writes are late although all nodes together have next
@@ -34,7 +35,7 @@ class CongestionWindow {
     int members = 1;
   };
 
-  CongestionWindow(Duration target, size_t bytes_max);
+  CongestionWindow(Duration target, Duration timeout, size_t bytes_max);
 
   size_t bytes() const { return bytes_; }
   Duration allowed_latency() const { return allowed_; }
@@ -48,6 +49,7 @@ class CongestionWindow {
   void Shrink(const Round& round);
 
   const Duration target_;
+  const Duration timeout_;
   const size_t bytes_max_;
   size_t bytes_ = kBytesMin;
   Duration allowed_ = target_;

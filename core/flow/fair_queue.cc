@@ -98,6 +98,17 @@ WaitingWrite FairQueue::Pop() {
   return Remove(next.id());
 }
 
+void FairQueue::Defer() {
+  const uint64_t number = Next().connection;
+  Connection& connection = connections_.at(number);
+  connection.entries.front().write.is_deferred = true;
+  if (connection.age == by_age_.begin()) overtaking_bytes_ = 0;
+  by_age_.splice(by_age_.end(), by_age_, connection.age);
+  connection.served_at = virtual_time_;
+  turns_.erase(connection.turn);
+  Schedule(number, connection);
+}
+
 WaitingWrite FairQueue::Remove(const WriteId& id) {
   DISTDB_CHECK(Contains(id), "only a waiting write is removed");
   const auto entry = writes_.extract(id).mapped();

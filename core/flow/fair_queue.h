@@ -35,6 +35,7 @@ struct WaitingWrite {
   size_t bytes = 0;
   bool has_deadline = false;
   std::optional<std::string> user;
+  bool is_deferred = false;
 };
 
 class FairQueue {
@@ -64,6 +65,8 @@ class FairQueue {
   void Add(WaitingWrite write, Time expires_at);
   // Removes Next(), and ends its connection's turn.
   WaitingWrite Pop();
+  // Sends the connection of Next() to the back, as if it had just joined.
+  void Defer();
   // Removes a write at no cost to its connection.
   WaitingWrite Remove(const WriteId& id);
 
