@@ -217,6 +217,10 @@ absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket) {
   return EndpointBy(getsockname, socket);
 }
 
+void LimitUnsentBytes(const UniqueFd& socket) {
+  SetOption(socket.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, 128 * 1024);
+}
+
 absl::StatusOr<UniqueFd> Accept(const UniqueFd& listener) {
   UniqueFd fd(
       accept4(listener.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));

@@ -65,6 +65,10 @@ inline std::string PeerHost(const UniqueFd& socket) {
 // This end.
 absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket);
 
+// Keeps little unsent data in the socket of a client, where it would otherwise take megabytes. A
+// small response would wait behind those, and a slow reader would seem to have stalled.
+void LimitUnsentBytes(const UniqueFd& socket);
+
 // The next connection that waits. A closed UniqueFd when none waits; an error when the
 // process is out of descriptors or memory.
 absl::StatusOr<UniqueFd> Accept(const UniqueFd& listener);

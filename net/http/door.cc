@@ -318,6 +318,7 @@ HttpDoor::~HttpDoor() {
 
 void HttpDoor::Take(UniqueFd connection) {
   ToleratePauses(connection);
+  LimitUnsentBytes(connection);
   const uint64_t id = ++last_guest_;
   Guest& guest = *guests_
                       .emplace(id, std::make_unique<Guest>(

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstddef>
 #include <limits>
 #include <map>
@@ -32,6 +33,9 @@ constexpr unsigned kOneThread = MHD_USE_NO_THREAD_SAFETY;
 constexpr unsigned kOneThread = 0;
 #endif
 
+// A client that closes its side sooner has not timed out: it has just nothing more to send.
+constexpr Duration kShortestTimeout = 100 * kMillisecond;
+
 constexpr absl::string_view kPortIsFull =
     "too many watches, locks and connections are open, so the request "
     "was not applied: use another node, or raise this node's limit of open "
@@ -56,6 +60,13 @@ int SocketOf(MHD_Connection* connection) {
       ->connect_fd;
 }
 
+bool HasHungUp(MHD_Connection* connection) {
+  char byte = 0;
+  const ssize_t got =
+      recv(SocketOf(connection), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+  return got == 0 || (got < 0 && errno != EAGAIN);
+}
+
 void SetTimeout(MHD_Connection* connection, unsigned seconds) {
   MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, seconds);
 }
@@ -71,6 +82,8 @@ struct Exchange {
   bool is_post = false;
   bool is_long = false;  // A long POST that was admitted.
   bool closes = false;   // The connection ends with the answer.
+  bool is_read_only = false;
+  bool is_download = false;  // Not long, but its response is a stream or large.
   HttpPost post;
   size_t body_bytes_max = 0;  // Its Content-Length, if it has one.
   bool is_large = false;      // It has a share of the budget, or waits for one.
@@ -81,7 +94,8 @@ struct Exchange {
   bool is_suspended = false;
   std::unique_ptr<StreamWriter> stream;
   std::unique_ptr<StreamWriter>
-      lookout;               // Only notices a hang-up, before that.
+      lookout;  // Only notices a hang-up, before that.
+  TimerId lookout_timer;
   bool stream_ends = false;  // Nothing is added to it any more.
   // How a stream has ended: MHD_CONTENT_READER_END_…
   std::optional<ssize_t> stream_end;
@@ -116,6 +130,7 @@ class Server final : public HttpServer, private FdHandler {
     log_ = log;
     door_->SetLog(std::move(log));
   }
+  void NoteReadOnly(HttpId id) override;
   void Answer(HttpId id, HttpAnswer answer) override;
   void Say(HttpId id, std::string line) override;
   void End(HttpId id) override;
@@ -159,6 +174,10 @@ class Server final : public HttpServer, private FdHandler {
     return BodyTooLarge(*posts_, posts_->BodyBytesMax());
   }
   MHD_Result HandOver(Exchange& exchange);
+  // The library does not watch a suspended connection.
+  void WatchForHangUp(Exchange& exchange);
+  // False: it is refused, because slow readers would lock out health checks and gRPC.
+  bool AdmitDownload(Exchange& exchange);
   void Resume(Exchange& exchange);
   // Only the library knows whether a whole answer has stalled, so this gives it its timeout back.
   void ForbidPauses(Exchange& exchange);
@@ -176,6 +195,7 @@ class Server final : public HttpServer, private FdHandler {
   TimerId timer_;  // When it wants to look for connections that stand still.
   std::map<HttpId, std::unique_ptr<Exchange>> exchanges_;
   HttpId last_id_ = 0;
+  size_t downloads_ = 0;  // Of the exchanges.
   // The library owns their sockets.
   std::map<const MHD_Connection*, HttpDoor::Connection> clients_;
   bool has_resumed_ = false;
@@ -221,7 +241,10 @@ Server::~Server() {
   loop_.Cancel(timer_);
   if (epoll_ >= 0) loop_.Remove(epoll_);
   posts_ = nullptr;
-  for (const auto& [id, exchange] : exchanges_) Resume(*exchange);
+  for (const auto& [id, exchange] : exchanges_) {
+    loop_.Cancel(exchange->lookout_timer);
+    Resume(*exchange);
+  }
   if (daemon_ != nullptr) MHD_stop_daemon(daemon_);
 }
 
@@ -455,15 +478,28 @@ MHD_Result Server::HandOver(Exchange& exchange) {
   if (exchange.stream != nullptr) return BeginStream(exchange);
   exchange.is_suspended = true;
   MHD_suspend_connection(exchange.connection);
-  if (!exchange.is_long) return MHD_YES;
-  // The library does not watch a suspended connection.
+  if (exchange.is_long) {
+    WatchForHangUp(exchange);
+  } else if (!exchange.is_read_only && exchange.lookout_timer == TimerId()) {
+    exchange.lookout_timer =
+        loop_.AddTimer(loop_.now() + kShortestTimeout, [this, &exchange] {
+          if (!exchange.answer.has_value() && exchange.stream == nullptr &&
+              !HasHungUp(exchange.connection))
+            WatchForHangUp(exchange);
+        });
+  }
+  return MHD_YES;
+}
+
+void Server::WatchForHangUp(Exchange& exchange) {
   exchange.lookout = std::make_unique<StreamWriter>(
-      &loop_, /*in_chunks=*/false, [this, id = exchange.id](bool) {
-        Answer(id, posts_->Refusal(MHD_HTTP_REQUEST_TIMEOUT,
-                                   "the client has closed the connection"));
+      &loop_, /*in_chunks=*/false, [this, &exchange](bool) {
+        if (!exchange.is_long) return posts_->OnHangUp(exchange.id);
+        Answer(exchange.id,
+               posts_->Refusal(MHD_HTTP_REQUEST_TIMEOUT,
+                               "the client has closed the connection"));
       });
   exchange.lookout->Open(SocketOf(exchange.connection));
-  return MHD_YES;
 }
 
 // The headers of a stream have left, or it is over.
@@ -478,6 +514,8 @@ ssize_t Server::OnWantsMore(Exchange& exchange) {
 
 void Server::OnCompleted(Exchange* exchange) {
   if (exchange->is_large) uploads_.Release(exchange->id);
+  if (exchange->is_download) --downloads_;
+  loop_.Cancel(exchange->lookout_timer);
   if (exchange->is_long)
     clients_.at(exchange->connection)
         .descriptors->MoveTo(DescriptorUse::kShortHttp);
@@ -493,9 +531,31 @@ void Server::Resume(Exchange& exchange) {
   MHD_resume_connection(exchange.connection);
 }
 
+void Server::NoteReadOnly(HttpId id) {
+  const auto found = exchanges_.find(id);
+  if (found != exchanges_.end()) found->second->is_read_only = true;
+}
+
+bool Server::AdmitDownload(Exchange& exchange) {
+  if (exchange.is_long) return true;
+  if (exchange.is_read_only && door_->IsCrowded() &&
+      downloads_ >= door_->ClientsInHalfTheReserve()) {
+    log_(kPortIsFull);
+    exchange.closes = true;
+    Refuse(exchange, posts_->Refusal(MHD_HTTP_SERVICE_UNAVAILABLE,
+                                     std::string(kPortIsFull)));
+    return false;
+  }
+  exchange.is_download = true;
+  ++downloads_;
+  return true;
+}
+
 void Server::Answer(HttpId id, HttpAnswer answer) {
   const auto found = exchanges_.find(id);
   if (found == exchanges_.end() || found->second->answer.has_value()) return;
+  if (answer.body.size() > kLongBacklogBytes && !AdmitDownload(*found->second))
+    return;
   found->second->answer = std::move(answer);
   Resume(*found->second);
 }
@@ -505,6 +565,7 @@ void Server::Say(HttpId id, std::string line) {
   if (found == exchanges_.end()) return;
   Exchange& exchange = *found->second;
   if (exchange.stream == nullptr) {
+    if (exchange.answer.has_value() || !AdmitDownload(exchange)) return;
     exchange.lookout.reset();
     exchange.stream = std::make_unique<StreamWriter>(
         &loop_, exchange.takes_chunks, [this, &exchange](bool complete) {

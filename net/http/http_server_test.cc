@@ -66,6 +66,7 @@ class HttpServerTest : public ::testing::TestWithParam<Speech>,
   void OnPost(HttpId id, HttpPost post) override {
     posts_.emplace_back(id, std::move(post));
   }
+  void OnHangUp(HttpId id) override { hung_up_.push_back(id); }
   void OnEnd(HttpId id) override { ended_.push_back(id); }
 
   // Turns of the loop until it holds.
@@ -136,6 +137,7 @@ class HttpServerTest : public ::testing::TestWithParam<Speech>,
   uint16_t port_ = 0;
   std::unique_ptr<HttpServer> server_;
   std::vector<std::pair<HttpId, HttpPost>> posts_;
+  std::vector<HttpId> hung_up_;
   std::vector<HttpId> ended_;
 };
 
@@ -387,11 +389,63 @@ TEST_P(HttpServerTest, KeptConnectionsAndWatchesLeaveRoomForAHealthCheck) {
   EXPECT_TRUE(Turn([&] { return posts_.back().second.body == "next"; }));
 }
 
+TEST_P(HttpServerTest, SlowReadersOfLargeResponsesLeaveRoomForAHealthCheck) {
+  const size_t places = Places(DescriptorUse::kShortHttp);
+  std::vector<std::unique_ptr<Stream>> clients;
+  while (clients.size() < places - 3) {
+    clients.push_back(Say(Post("/range", "{}")));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
+  }
+  const std::string large(16 * kLongBacklogBytes, 'x');
+  for (const auto& [id, post] : posts_) {
+    // The last one has written, and must not be told otherwise.
+    if (id != posts_.back().first) server_->NoteReadOnly(id);
+    id % 2 == 0 ? server_->Say(id, large)
+                : server_->Answer(id, {.body = large});
+  }
+  EXPECT_THAT(Hear(clients.front(), "xxx"), StartsWith("HTTP/1.1 200"));
+  EXPECT_THAT(Hear(clients.back(), "xxx"), StartsWith("HTTP/1.1 200"));
+  for (const size_t last : {places - 5, places - 6})
+    ASSERT_THAT(Hear(clients[last], "\r\n"), StartsWith("HTTP/1.1 503"));
+  for (int i = 0; i < 10; ++i) {
+    clients.push_back(Say("GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"));
+    Hear(clients.back(), "/livez\n");
+  }
+}
+
+TEST_P(HttpServerTest, TheSocketHidesLittleOfASlowReadersProgress) {
+  const std::unique_ptr<Stream> client = Say(Post("/watch", ""));
+  ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
+  constexpr size_t kMebibyte = 1024 * 1024;
+  server_->Say(posts_[0].first, std::string(32 * kMebibyte, 'x'));
+  Hear(client, "xxx");
+  int turns = 0;
+  Turn([&] { return ++turns > 20; });
+  EXPECT_GT(server_->Unread(posts_[0].first), 31 * kMebibyte);
+}
+
 TEST_P(HttpServerTest, ALongPostEndsWhenItsClientHangsUpBeforeAnyAnswer) {
   std::unique_ptr<Stream> client = Say(Post("/watch", "{}"));
   ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
   client.reset();
   EXPECT_TRUE(Turn([&] { return ended_.size() == 1; }));
+}
+
+TEST_P(HttpServerTest, OnlyAClientThatHasWaitedHangsUpAndItIsStillAnswered) {
+  const std::unique_ptr<Stream> early = Say(Post("/put", "{}"));
+  shutdown(early->socket().get(), SHUT_WR);
+  ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
+  const std::unique_ptr<Stream> late = Say(Post("/put", "{}"));
+  ASSERT_TRUE(Turn([&] { return posts_.size() == 2; }));
+  bool has_waited = false;
+  loop_->AddTimer(EventLoop::ReadClock() + 200 * kMillisecond,
+                  [&] { has_waited = true; });
+  ASSERT_TRUE(Turn([&] { return has_waited; }));
+  shutdown(late->socket().get(), SHUT_WR);
+  ASSERT_TRUE(Turn([&] { return !hung_up_.empty(); }));
+  EXPECT_THAT(hung_up_, ::testing::ElementsAre(posts_[1].first));
+  server_->Answer(posts_[1].first, {.body = "done"});
+  EXPECT_THAT(Hear(late, "done"), StartsWith("HTTP/1.1 200"));
 }
 
 TEST_P(HttpServerTest, SilentClientsLoseTheReserveBeforeTheOthersTimeOut) {

@@ -403,6 +403,11 @@ size_t EtcdApi::Unread(StreamId id) const {
   return found == streams_.end() ? 0 : found->second.reply->Unread();
 }
 
+void EtcdApi::AbandonWrites(uint64_t connection) {
+  backend_.Abandon(ClientId(service::Steps::kFirstClient + connection),
+                   /*waited=*/0);
+}
+
 void EtcdApi::Submit(Request command) {
   // Apart from the connections of Redis clients.
   flow::Sender sender{.connection = service::Steps::kFirstClient};

@@ -117,6 +117,8 @@ class EtcdApi : private service::Host {
   void Finish(StreamId id, const absl::Status& status);
   // Without a call of its reply: the client has gone.
   void Close(StreamId id);
+  // Refuses the writes of EtcdCaller::connection that still wait for admission.
+  void AbandonWrites(uint64_t connection);
 
   // A write has up to 1 MiB more than a value, and base64 makes 4 bytes of 3.
   size_t MessageBytesMax() const {

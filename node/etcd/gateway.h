@@ -44,6 +44,9 @@ class EtcdGateway : public HttpPosts {
   size_t BodyBytesMax() const override { return api_.MessageBytesMax(); }
   HttpAnswer Refusal(int code, std::string why) const override;
   void OnPost(HttpId id, HttpPost post) override;
+  void OnHangUp(HttpId id) override {
+    api_.AbandonWrites(http_->ConnectionKey(id));
+  }
   void OnEnd(HttpId id) override;
 
  private:

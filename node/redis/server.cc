@@ -142,6 +142,8 @@ class Server : public RespServer, public Session::Owner {
   // Of sessions that are gone, and of the server.
   RespServerStats stats_;
   RespServerStats told_;  // As of the last report.
+  size_t wanted_slots_ =
+      0;  // Clients refused since the last sweep, for lack of one.
   Time may_tell_from_;
   std::string crowded_network_;  // That was refused last for per_address_max.
   TimerId sweep_timer_;
@@ -172,6 +174,7 @@ void Server::Accept(UniqueFd socket) {
     WriteSome(socket, refusal).IgnoreError();
     return;
   }
+  LimitUnsentBytes(socket);
   const absl::StatusOr<Endpoint> local = LocalEndpoint(socket);
   std::unique_ptr<Stream> stream;
   if (options_.tls == nullptr) {
@@ -215,6 +218,7 @@ std::string Server::RefusalOf(const std::string& network) {
   if (verdict == Vacancy::kWelcome) return refusal;
   ++stats_.refused_connections;
   if (verdict == Vacancy::kFull) {
+    ++wanted_slots_;
     AppendError("ERR max number of clients reached", refusal);
     return refusal;
   }
@@ -333,8 +337,14 @@ void Server::CloseStranger(ClientId client) {
 void Server::Sweep() {
   const Time now = loop_->now();
   std::vector<const Session*> stalled;
+  size_t wanted = std::exchange(wanted_slots_, 0);
+  if (DescriptorBudget* const budget = options_.descriptors)
+    wanted = std::max(wanted, budget->TakeDemandFor(DescriptorUse::kRedis));
   for (const auto& [id, session] : sessions_) {
-    if (session->stalled_since() <= now - options_.stall_timeout) {
+    const Duration timeout = stalled.size() < wanted
+                                 ? options_.crowded_stall_timeout
+                                 : options_.stall_timeout;
+    if (session->stalled_since() <= now - timeout) {
       stalled.push_back(session.get());
     } else if (session->GiveUpWhenStuck(now - options_.stuck_timeout)) {
       ++stats_.pipelines_cut_off;
@@ -384,8 +394,8 @@ void Server::TellOfRefusals() {
 
 void Server::SweepLater() {
   const Duration pause =
-      std::min({options_.stall_timeout, options_.stuck_timeout,
-                options_.sign_in_timeout}) /
+      std::min({options_.stall_timeout, options_.crowded_stall_timeout,
+                options_.stuck_timeout, options_.sign_in_timeout}) /
       4;
   sweep_timer_ =
       loop_->AddTimer(EventLoop::ReadClock() + pause, [this] { Sweep(); });

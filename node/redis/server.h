@@ -48,7 +48,8 @@
 //   - what is queued between MULTI and EXEC counts there, too. Where that of all
 //     clients takes half of all_clients_bytes_max, a transaction that gets large
 //     is refused (multi.h);
-//   - one that takes nothing of what is unsent for stall_timeout is closed;
+//   - one that takes nothing of what is unsent for stall_timeout is closed, or
+//     for crowded_stall_timeout if another client was refused for lack of a slot;
 //   - an answer of more than 32 MiB is refused;
 //   - a request beyond the limits in request_parser.h is answered with an error
 //     when all of it has come, and thrown away;
@@ -73,6 +74,7 @@
 #include "absl/strings/string_view.h"
 #include "core/command.h"
 #include "core/read/read_gate.h"
+#include "core/service/stall.h"
 #include "core/types.h"
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"
@@ -104,6 +106,7 @@ struct RespServerOptions {
   // Config::value_bytes_max.
   size_t value_bytes_max = kValueBytesMax;
   Duration stall_timeout = 60 * kSecond;
+  Duration crowded_stall_timeout = service::kStallTime;
   // Of requests and answers that are kept in memory.
   size_t client_bytes_max = size_t{256} * 1024 * 1024;
   size_t all_clients_bytes_max = size_t{1024} * 1024 * 1024;

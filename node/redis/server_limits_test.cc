@@ -274,6 +274,38 @@ TEST_F(RespServerTest, AClientThatNeverReadsIsClosedInTheEnd) {
   EXPECT_TRUE(
       RunUntil([&] { return server_->Stats().slow_readers_closed == 1; }));
   EXPECT_EQ(Call(idle, {"PING"}), "+PONG");
+  EXPECT_LT(server_->Stats().bytes_out, 1024u * 1024)
+      << "a slow reader's progress would hide in the socket";
+}
+
+TEST_F(RespServerTest, AStalledClientLosesItsSlotOnlyToOneThatWasRefused) {
+  for (const bool is_redis : {true, false}) {
+    DescriptorBudget budget(16);
+    RespServerOptions options{.descriptors = &budget};
+    options.clients_max = is_redis ? 2 : 10;
+    options.crowded_stall_timeout = 20 * kMillisecond;
+    options.stall_timeout = 3'600 * kSecond;
+    StartServer(std::move(options));
+    backend_.map["k"] = std::string(1024 * 1024, 'v');
+    Connection idle = Connect();
+    Connection stalled = Connect();
+    Send(stalled, Array({"GET", "k"}));
+    ASSERT_TRUE(RunUntil([&] { return server_->Stats().bytes_out > 0; }));
+    EXPECT_EQ(Call(idle, {"PING"}), "+PONG");
+    EXPECT_EQ(server_->Stats().slow_readers_closed, 0u);
+    std::vector<Connection> refused;
+    EXPECT_TRUE(RunUntil([&] {
+      if (is_redis) {
+        refused.clear();
+        refused.push_back(Connect());
+      } else {
+        budget.Admits(DescriptorUse::kHttp2, budget.total());
+      }
+      return server_->Stats().slow_readers_closed == 1;
+    }));
+    EXPECT_EQ(Call(idle, {"PING"}), "+PONG");
+    server_.reset();
+  }
 }
 
 TEST_F(RespServerTest, BeyondTheLimitTheNewestClientIsToldAndClosed) {
