@@ -249,12 +249,13 @@ class RestoreTest(unittest.TestCase):
         self.assertEqual(run(servers, 'restore', file).returncode, 0)
         self.assertNotIn('token', call(servers, 0, 'auth/authenticate', name='early', password='x'))
 
-    def test_a_forced_restore_warns_of_the_users_that_stay(self):
+    def test_a_forced_restore_warns_of_the_users_and_leases_that_stay(self):
         servers = self.enterContext(Distdb(DISTDB))
         self.assertEqual(redis(servers, 0, 'SET other 1'), '+OK')
         done = run(servers, 'restore', self.backup(has_users=True), '--force')
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn('keeps any users', done.stderr)
+        self.assertIn('keeps its TTL', done.stderr)
 
     def test_only_the_restore_that_has_finished_is_confirmed_to_a_locked_out_client(self):
         servers = self.enterContext(Distdb(DISTDB))

@@ -151,6 +151,10 @@ class Restorer {
             "Warning: this cluster is open until the restore ends, and keeps "
             "any users that its clients have added; afterwards check `etcdctl "
             "user list`");
+      if (!demands_.leases.empty())
+        report_(
+            "Warning: a lease that this cluster already has keeps its TTL and "
+            "its remaining time, and its restored keys expire with it");
       return absl::OkStatus();
     }
     // NOPERM: a user with key patterns, or a grant of a prefix, restores a part of the cluster.
