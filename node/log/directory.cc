@@ -191,10 +191,15 @@ class PosixFile : public File {
   }
 
   absl::Status Reserve(uint64_t size) override {
+    // XFS demands free space for the whole range, even for what is allocated already.
+    const absl::StatusOr<uint64_t> from = Size();
+    if (!from.ok() || *from >= size) return from.status();
     int error = 0;
     do {
-      error =
-          fallocate(fd_.get(), 0, 0, static_cast<off_t>(size)) == 0 ? 0 : errno;
+      error = fallocate(fd_.get(), 0, static_cast<off_t>(*from),
+                        static_cast<off_t>(size - *from)) == 0
+                  ? 0
+                  : errno;
     } while (error == EINTR);
     if (error == EOPNOTSUPP || error == ENOSYS) return Truncate(size);
     if (error != 0) return SystemError("allocate space for", path_, error);

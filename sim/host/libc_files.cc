@@ -205,6 +205,9 @@ int ftruncate(int fd, off_t size) noexcept {
 // The file stays sparse, which saves memory.
 int fallocate(int fd, int mode, off_t offset, off_t size) {
   DISTDB_SIMULATED(fallocate, fd, mode, offset, size);
+  // Like XFS, it demands free space for the whole range, even for what is allocated already.
+  if (static_cast<uint64_t>(size) > host->self().machine.disk.SizeMax(0))
+    return Result(-ENOSPC);
   return ftruncate(fd, std::max(offset + size, SizeOfFile(fd)));
 }
 
