@@ -96,7 +96,8 @@ struct Loaded {
 // kept for lagging members, which then need a state transfer.
 //
 // In mode ordered, peers cause snapshots too. So kLastRoom asks for none, and says that those of
-// the next minute should free these entries: the disk may have no room for a second one.
+// the next minute should free these entries: the disk may have no room for a second one. In modes
+// bracha and broadcast it frees, at once, the payloads that are kept for absent members.
 struct LoadFailed {
   static constexpr Token kRecoveredEntry{~uint64_t{0}};
   static constexpr Token kFreeSpace{~uint64_t{1}};

@@ -39,12 +39,28 @@ Seq Engine::NeededByNobody(NodeId origin) const {
                    stream.Excess(enough, retention_.for_absent_max)});
 }
 
-void Engine::MaybeCollect(NodeId origin, Effects& effects) {
+void Engine::DropRetained(Effects& effects) {
+  if (!config_.bracha.transfers) return;
+  for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+    const Seq enough = DeliveredByEnough(origin);
+    Seq last = enough;
+    for (const NodeId peer : others_) {
+      const Peer& state = peers_[peer.value()];
+      if (state.up()) last = std::min(last, state.watermark(origin));
+    }
+    if (enough > Seq(config_.window))
+      last = std::max(last, enough - config_.window);
+    MaybeCollect(origin, effects, std::min(last, StreamOf(origin).watermark()));
+  }
+  DiscardBefore(effects);
+}
+
+void Engine::MaybeCollect(NodeId origin, Effects& effects, Seq at_least) {
   Stream& stream = StreamOf(origin);
   // One record of it at a time is on its way. What could be collected
   // meanwhile is when that is durable.
   if (stream.noted != stream.promised) return;
-  const Seq last = NeededByNobody(origin);
+  const Seq last = std::max(NeededByNobody(origin), at_least);
   const uint64_t before = stream.collected();
   stream.Collect(last + 1);
   stream.CollectUpTo(stream.vouched);

@@ -312,7 +312,8 @@ class Engine final : public Replicator {
   Seq DeliveredByEnough(NodeId origin) const;
   // As far as it may go, by rules 1 and 5 of retention.h.
   Seq NeededByNobody(NodeId origin) const;
-  void MaybeCollect(NodeId origin, Effects& effects);
+  void MaybeCollect(NodeId origin, Effects& effects, Seq at_least = Seq(0));
+  void DropRetained(Effects& effects);  // Rule 6.
   void FinishCollected(const Record& record, Effects& effects);
   void TellCollected(NodeId origin, NodeSet to, Effects& effects) const;
   void HandleCollected(NodeId from, const InstanceId& id, Effects& effects);

@@ -39,6 +39,9 @@
 //      MiB, a quarter of the share stays free instead. Then a node that lacks
 //      something may wait for another one that waits for it, if a liar has told
 //      some nodes a watermark and others none.
+//   6. When its disk runs out of space, a node keeps none of that half share, and
+//      the last window only for members that are connected. A snapshot would
+//      otherwise free nothing, and use up the reserve.
 //
 // Why `instances_max` suffices: a node that echoes seq keeps less than a share,
 // that is at most share / k instances below its `low`, with k =

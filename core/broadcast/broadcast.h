@@ -203,6 +203,9 @@ class Broadcast final : public Replicator {
   void Forget(Stream& stream);  // The oldest payload.
   // Forgets a half of what is kept of a stream where that is more than its share.
   void MaybeEvict(Stream& stream);
+  // Frees the disk of what only disconnected members lack.
+  void DropRetained(Effects& effects);
+  void Discard(Effects& effects) const;
   void TellApplied(Effects& effects);
   void MaybeBeginSnapshot(Effects& effects);
   void FinishSnapshotRecord(const Record& record, Effects& effects);

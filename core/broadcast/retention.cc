@@ -97,7 +97,24 @@ void Broadcast::MaybeBeginSnapshot(Effects& effects) {
   snapshots_.Begin(Payload(std::move(watermarks)), effects);
 }
 
-void Broadcast::HandleLoadFailed(Token /*token*/, Effects& effects) {
+void Broadcast::DropRetained(Effects& effects) {
+  if (!MaySkip()) return;
+  for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+    Stream& stream = StreamOf(origin);
+    Seq last = stream.watermark;
+    for (const NodeId peer : others_) {
+      const PeerView& view = peers_[peer.value()];
+      if (view.up) last = std::min(last, view.watermarks[origin.value()]);
+    }
+    while (!stream.payloads.empty() && stream.payloads.begin()->first <= last)
+      Forget(stream);
+  }
+  // Otherwise snapshot_needs_ is not that of the last complete one.
+  if (!snapshots_.is_under_way()) Discard(effects);
+}
+
+void Broadcast::HandleLoadFailed(Token token, Effects& effects) {
+  if (token == LoadFailed::kLastRoom) return DropRetained(effects);
   snapshots_.Want();  // This mode asks for no record.
   MaybeBeginSnapshot(effects);
 }
@@ -105,6 +122,10 @@ void Broadcast::HandleLoadFailed(Token /*token*/, Effects& effects) {
 void Broadcast::FinishSnapshotRecord(const Record& record, Effects& effects) {
   if (!snapshots_.Finish(record)) return;
   if (skip_snapshot_) FinishSkip(effects);
+  Discard(effects);
+}
+
+void Broadcast::Discard(Effects& effects) const {
   Token needed = std::min(snapshots_.begin(), snapshot_needs_);
   for (const Stream& stream : streams_) {
     for (const auto& [seq, held] : stream.payloads) {

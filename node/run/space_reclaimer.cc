@@ -65,8 +65,9 @@ void SpaceReclaimer::Turn(Time now) {
        .free_bytes = disk_.free_bytes().value_or(0),
        .is_between_snapshots = now >= driver_.snapshot_at() + kSecond / 2});
   driver_.RefillReserve();
-  if (driver_.replica().config().mode == Mode::kOrdered &&
+  if (driver_.replica().config().mode != Mode::kRaft &&
       (log.is_on_reserve() ||
+       (driver_.disk_is_full() && !driver_.HasLogOrder()) ||
        disk_.free_bytes().value_or(UINT64_MAX) < snapshot_bytes)) {
     driver_.Handle(LoadFailed{LoadFailed::kLastRoom,
                               "the next snapshot needs the reserve"});
@@ -203,13 +204,16 @@ void SpaceReclaimer::MakeRoomToCatchUp(Time now) {
     return;
   }
   const NodeSet sources = Sources(now);
-  if (sources.size() <
-          RowOf(replica.config().mode).nodes_needed(replica.Voters().size()) ||
+  const ModeRow& mode = RowOf(replica.config().mode);
+  const int voters = replica.Voters().size();
+  if (sources.size() <= mode.Liars(voters) ||
       ++stuck_seconds_ < kSecondsBeforeEviction)
     return;
   const uint64_t bytes =
       std::max(log.values().usage().retired_bytes / 2, 4 * log.segment_bytes());
-  if (const size_t files = log.Evict(bytes); files > 0) {
+  // It gives up data only while a quorum of others has it.
+  const bool may_evict = sources.size() >= mode.nodes_needed(voters);
+  if (const size_t files = may_evict ? log.Evict(bytes) : 0; files > 0) {
     stuck_seconds_ = 0;
     narrator_.Info(
         "disk",

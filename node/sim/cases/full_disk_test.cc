@@ -166,6 +166,36 @@ TEST_P(FullFollowerTest, WithOnlyShortValuesItCatchesUpAndKeepsItsLog) {
   EXPECT_THAT(cluster.Told(full), ::testing::Not(HasSubstr("deletes its log")));
 }
 
+TEST(FullDiskTest, WhatIsKeptForADeadNodeGivesWayToDeletes) {
+  for (const ReplicationMode mode : {BRACHA, BROADCAST}) {
+    TestCluster cluster(4, "segment_bytes: 65536 snapshot_log_bytes: 262144",
+                        mode);
+    ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "a").ok(); }));
+    cluster.Kill(4);
+    for (int id = 1; id <= 3; ++id)
+      MachineOf(cluster.ConfigFlag(id)).disk.LeaveFree(3 << 20);
+    const std::string value(10'000, 'v');
+    int keys = 0;
+    for (int refusals = 0; refusals < 5; ++keys)
+      refusals += Put(*cluster, 1, absl::StrCat(keys), value).ok() ? 0 : 1;
+    std::vector<std::string> words{"DEL"};
+    for (int key = 0; key < keys; ++key) words.push_back(absl::StrCat(key));
+    RespClient redis =
+        *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+    ASSERT_TRUE(Eventually([&] {
+      redis.Call(words, kTestPatience).IgnoreError();
+      return Contents(*cluster, 1).size() == 1;
+    })) << cluster.Told(1);
+    for (int key = 0; key < 60; ++key) {
+      ASSERT_TRUE(Eventually([&] {
+        return Put(*cluster, 1 + key % 3, absl::StrCat(key), value).ok();
+      })) << cluster.Told(1 + key % 3);
+    }
+    cluster.Start(4);
+    EXPECT_TRUE(Eventually([&] { return Contents(*cluster, 4).size() == 61; }));
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Modes, FullFollowerTest,
                          ::testing::Values(RAFT, ORDERED));
 
