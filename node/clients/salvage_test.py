@@ -163,6 +163,8 @@ class SalvageTest(unittest.TestCase):
 
         for change in (None, flipped(30), flipped(4096 + 30), lambda data: bytes(len(data))):
             expect_whole(cluster.directory / 'log.synced', change)
+        with damaged(cluster.directory / 'log.synced', None):
+            self.salvage(cluster, whole, cluster.segments()[-1], None)
         for file in cluster.segments():
             with self.subTest(file=file.name):
                 expect_whole(file, lambda data: bytes(SEGMENT_HEADER) + data[SEGMENT_HEADER:])
@@ -224,6 +226,20 @@ class SalvageTest(unittest.TestCase):
 
     def test_damage_costs_only_its_record_in_mode_broadcast(self):
         self.check_mode('broadcast', 2)
+
+    def test_retired_segments_make_up_for_a_damaged_snapshot(self):
+        index_record = 20
+        cluster = self.enterContext(Cluster())
+        for key in range(150):
+            cluster.redis(f'SET {key} {value_of(key, 4000)}')
+        whole = cluster.online()
+        cluster.stop()
+        indexes = [(file, at + size // 2) for file in cluster.segments()
+                   for at, size, kind in frames_of(file) if kind == index_record]
+        self.assertGreater(len(indexes), 1)
+        for file, at in indexes:
+            saved, lost = self.salvage(cluster, whole, file, flipped(at + FRAME_HEADER))
+            self.assertEqual(lost, set(), saved.report)
 
     def expect_refusal(self, backup, key):
         self.assertEqual((backup.code, backup.entries), (1, []), backup.report)

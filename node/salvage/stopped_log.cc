@@ -60,13 +60,14 @@ absl::StatusOr<std::vector<uint64_t>> ListSegments(const Directory& directory) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<StoppedLog>> StoppedLog::Open(
-    std::unique_ptr<const Directory> directory) {
+    std::unique_ptr<const Directory> directory, bool reads_retired) {
   std::unique_ptr<StoppedLog> log(new StoppedLog(std::move(directory)));
-  if (absl::Status loaded = log->Load(); !loaded.ok()) return loaded;
+  if (absl::Status loaded = log->Load(reads_retired); !loaded.ok())
+    return loaded;
   return log;
 }
 
-absl::Status StoppedLog::Load() {
+absl::Status StoppedLog::Load(bool reads_retired) {
   constexpr size_t kOpenFilesMax = 64;
   files_.SetOpenMax(kOpenFilesMax);
   const absl::StatusOr<std::vector<uint64_t>> numbers =
@@ -93,6 +94,7 @@ absl::Status StoppedLog::Load() {
         "release; use another node, or the release that wrote them"));
   }
   for (const uint64_t number : headless) InferHeader(number);
+  while (reads_retired && headers_.contains(first_ - 1)) --first_;
   uint64_t expected = first_;
   for (const auto& [number, header] : headers_) {
     numbers_[header.begin] = number;

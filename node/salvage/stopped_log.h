@@ -44,15 +44,18 @@ class StoppedLog final : public ValueLog,
     std::optional<Extent> body;  // Set if exactly one record is lost.
   };
 
-  // Damage is no error, unless no file tells whose log this is.
+  // Damage is no error, unless no file tells whose log this is. With `reads_retired`, the log
+  // begins with the retired segments that precede it without a gap.
   static absl::StatusOr<std::unique_ptr<StoppedLog>> Open(
-      std::unique_ptr<const Directory> directory);
+      std::unique_ptr<const Directory> directory, bool reads_retired = false);
 
   const LogIdentity& identity() const { return *identity_; }
   const std::vector<Record>& records() const { return records_; }
   const std::vector<Gap>& gaps() const { return gaps_; }
   // Whether earlier records were discarded, which requires a complete snapshot.
   bool is_compacted() const { return first_ > 1; }
+  // Without it, a loss at the end of the log goes unnoticed.
+  bool has_mark() const { return mark_.has_value(); }
   // One line for each damaged file or byte range.
   const std::vector<std::string>& damage() const { return damage_; }
   // Fails once a record that was intact at first could not be read again.
@@ -81,7 +84,7 @@ class StoppedLog final : public ValueLog,
   void Release(Value::Shared& /*value*/) override {}
   void Exit() override {}
 
-  absl::Status Load();
+  absl::Status Load(bool reads_retired);
   void ReadMark();
   void InferHeader(uint64_t number);
   void ReadRecords(const SegmentHeader& header, bool is_last);

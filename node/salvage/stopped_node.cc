@@ -110,13 +110,12 @@ ReplayPlan PlanReplay(const Config& core, StoppedNode& node) {
   return PlanDamagedLog(core, log, node.findings);
 }
 
-}  // namespace
-
-absl::StatusOr<StoppedNode> ReadStoppedNode(const std::string& data_dir,
-                                            const std::string& config_path) {
+absl::StatusOr<StoppedNode> ReadNode(const std::string& data_dir,
+                                     const std::string& config_path,
+                                     bool reads_retired) {
   auto directory = LockDirectoryForReading(data_dir);
   if (!directory.ok()) return directory.status();
-  auto opened = StoppedLog::Open(*std::move(directory));
+  auto opened = StoppedLog::Open(*std::move(directory), reads_retired);
   if (!opened.ok()) return opened.status();
   StoppedLog& log = **opened;
   absl::StatusOr<NodeConfig> config =
@@ -140,6 +139,26 @@ absl::StatusOr<StoppedNode> ReadStoppedNode(const std::string& data_dir,
         AddKeysOfRecord(*lost, node.findings.lost_keys);
     }
   }
+  if (!log.has_mark())
+    node.findings.missing.emplace_back("any records after the last segment");
+  return node;
+}
+
+}  // namespace
+
+absl::StatusOr<StoppedNode> ReadStoppedNode(const std::string& data_dir,
+                                            const std::string& config_path) {
+  absl::StatusOr<StoppedNode> node =
+      ReadNode(data_dir, config_path, /*reads_retired=*/false);
+  if (!node.ok() || node->findings.missing.empty() ||
+      !node->log->is_compacted())
+    return node;
+  // The segments that are kept for their values may hold all that a damaged snapshot replaces.
+  absl::StatusOr<StoppedNode> longer =
+      ReadNode(data_dir, config_path, /*reads_retired=*/true);
+  if (longer.ok() &&
+      longer->findings.missing.size() < node->findings.missing.size())
+    return longer;
   return node;
 }
 
