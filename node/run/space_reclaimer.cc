@@ -205,15 +205,16 @@ void SpaceReclaimer::MakeRoomToCatchUp(Time now) {
   }
   const NodeSet sources = Sources(now);
   const ModeRow& mode = RowOf(replica.config().mode);
-  const int voters = replica.Voters().size();
-  if (sources.size() <= mode.Liars(voters) ||
+  const bool has_quorum =
+      sources.size() >= mode.nodes_needed(replica.Voters().size());
+  // In mode ordered, fewer voters get no stable checkpoint, and so would send only entries.
+  if (sources.empty() || (mode.survives_liars && !has_quorum) ||
       ++stuck_seconds_ < kSecondsBeforeEviction)
     return;
   const uint64_t bytes =
       std::max(log.values().usage().retired_bytes / 2, 4 * log.segment_bytes());
   // It gives up data only while a quorum of others has it.
-  const bool may_evict = sources.size() >= mode.nodes_needed(voters);
-  if (const size_t files = may_evict ? log.Evict(bytes) : 0; files > 0) {
+  if (const size_t files = has_quorum ? log.Evict(bytes) : 0; files > 0) {
     stuck_seconds_ = 0;
     narrator_.Info(
         "disk",

@@ -135,11 +135,16 @@ TEST(FullDiskTest, AllDisksMayBeFullAtOnce) {
   ExpectAllHold(*cluster, load->answered());
 }
 
-class FullFollowerTest : public ::testing::TestWithParam<ReplicationMode> {};
+struct FullFollower {
+  ReplicationMode mode = RAFT;
+  bool has_dead_node = false;
+};
+
+class FullFollowerTest : public ::testing::TestWithParam<FullFollower> {};
 
 TEST_P(FullFollowerTest, WithOnlyShortValuesItCatchesUpAndKeepsItsLog) {
   TestCluster cluster(4, "segment_bytes: 65536 snapshot_log_bytes: 131072",
-                      GetParam());
+                      GetParam().mode);
   ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "a").ok(); }));
   const int full = cluster.Counter(1, "leader") == 4 ? 3 : 4;
   RespClient redis = *RespClient::Connect(cluster->endpoint(1), kTestPatience);
@@ -160,6 +165,8 @@ TEST_P(FullFollowerTest, WithOnlyShortValuesItCatchesUpAndKeepsItsLog) {
     return absl::StrContains(Status(*cluster, 1), ", 1 with a full disk; ");
   }));
   write("DEL", 50, 200);
+  if (GetParam().has_dead_node)
+    cluster.Kill(cluster.Counter(1, "leader") == 2 ? 1 : 2);
   EXPECT_TRUE(Eventually([&] { return Put(*cluster, full, "key", "b").ok(); }))
       << cluster.Told(full);
   EXPECT_EQ(Contents(*cluster, full).size(), 5'001u);
@@ -196,8 +203,10 @@ TEST(FullDiskTest, WhatIsKeptForADeadNodeGivesWayToDeletes) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Modes, FullFollowerTest,
-                         ::testing::Values(RAFT, ORDERED));
+INSTANTIATE_TEST_SUITE_P(
+    Modes, FullFollowerTest,
+    ::testing::Values(FullFollower{RAFT}, FullFollower{ORDERED},
+                      FullFollower{RAFT, /*has_dead_node=*/true}));
 
 TEST(LogBoundTest, WritingFiftySegmentsLeavesAFew) {
   constexpr uint64_t kSegmentBytes = 65536;
