@@ -264,6 +264,8 @@ int RunRetention(const std::vector<std::string>& /*arguments*/) {
       ConnectToData,
       [&](DatabaseClient& client,
           const DatabaseClient::Freshness&) -> absl::StatusOr<int> {
+        // A read makes the node catch up: it might not know yet that the history has begun.
+        if (!words.empty()) client.KeyCount().IgnoreError();
         absl::StatusOr<std::string> text = client.Retention(words);
         if (text.ok() && !words.empty()) text = client.Retention({});
         if (!text.ok()) return text.status();
