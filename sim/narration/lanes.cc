@@ -249,6 +249,7 @@ void Lanes::TellInFull(Time at, const Transmission& transmission,
   if (repeats && (is_lost || !(is_late || sent.is_copy))) {
     Folded& folded = folded_[message.kind];
     folded = {folded.count + 1, at};
+    if (row_.has_value() && !is_lost) row_->may_react.Erase(transmission.to);
     return;
   }
   std::string note = is_lost ? "lost" : sent.is_copy ? "duplicate" : "";
@@ -264,7 +265,7 @@ void Lanes::TellInFull(Time at, const Transmission& transmission,
 void Lanes::DrawInFull(Time at, const Transmission& transmission,
                        const std::string& remark) {
   const bool joins = row_.has_value() && row_->at == at &&
-                     row_->remark == remark &&
+                     row_->remark == remark && row_->reaction.empty() &&
                      (row_->senders == NodeSet::Of(transmission.from) ||
                       row_->receivers == NodeSet::Of(transmission.to));
   if (!joins) {
@@ -274,6 +275,8 @@ void Lanes::DrawInFull(Time at, const Transmission& transmission,
   }
   row_->senders.Insert(transmission.from);
   row_->receivers.Insert(transmission.to);
+  if (transmission.fate == Fate::kReceived)
+    row_->may_react.Insert(transmission.to);
   for (const NodeId from : row_->senders) {
     DrawArrow(*row_, from, row_->receivers, transmission.lie ? "!" : "",
               transmission.fate != Fate::kReceived);
@@ -283,10 +286,23 @@ void Lanes::DrawInFull(Time at, const Transmission& transmission,
         transmission.lie ? Color::kBad : Color::kPlain);
 }
 
+bool Lanes::React(Time at, NodeId node, absl::string_view glyph,
+                  absl::string_view phrase) {
+  // It may have waited for the disk. Much later, a timer is the likelier cause.
+  if (!row_.has_value() || !row_->may_react.Contains(node) ||
+      at > row_->at + options_.declared->timeout / 100 ||
+      Columns(row_->reaction) + Columns(phrase) > kFieldColumns)
+    return false;
+  Put(*row_, Column(node), glyph, Color::kGood);
+  absl::StrAppend(&row_->reaction, "; ", Describe(node), " ", phrase);
+  return true;
+}
+
 void Lanes::OnDecision(Time at, NodeId node, absl::string_view slot,
                        absl::string_view value) {
   if (!options_.focus.Shows(node) || !IsCovered(at)) return;
   const std::string phrase = DecisionPhrase(slot, value);
+  if (React(at, node, "■", "decides " + phrase)) return;
   const bool follows_another = row_.has_value() && row_->at == at &&
                                row_->used == NodeSet::Of(node) &&
                                absl::StartsWith(row_->remark, "decides ");
@@ -356,8 +372,10 @@ void Lanes::OnReply(Time at, NodeId node, const Reply& reply) {
       mark_.has_value() && mark_->Follows(at, node, reply.request);
   if (!reply.words.empty()) {
     const std::string phrase = ReplyPhrase(reply);
-    Mark(at, node, absl::StrCat("=", phrase.substr(0, phrase.find(' '))),
-         Color::kGood, absl::StrCat("answer: ", phrase));
+    if (!React(at, node, "=", "answers " + phrase)) {
+      Mark(at, node, absl::StrCat("=", phrase.substr(0, phrase.find(' '))),
+           Color::kGood, absl::StrCat("answer: ", phrase));
+    }
   } else {
     Mark(at, node,
          reply.status.ok()
@@ -378,10 +396,16 @@ void Lanes::OnStart(Time at, NodeId node, absl::Span<const Record> records) {
   if (is_shown && is_first && at > Time(0)) {
     Mark(at, node, "join", Color::kOdd);
   }
-  if (is_shown && !is_first) {
-    Mark(at, node, "restart", Color::kOdd,
-         absl::StrCat("with ", records.size(),
-                      records.size() == 1 ? " record" : " records"));
+  const std::string with = absl::StrCat(
+      "with ", records.size(), records.size() == 1 ? " record" : " records");
+  const bool has_just_crashed =
+      options_.declared != nullptr && row_.has_value() && row_->at == at &&
+      row_->used == NodeSet::Of(node) &&
+      row_->cells[static_cast<size_t>(Column(node))].glyph == "X";
+  if (has_just_crashed) {
+    Remark(*row_, "restarts " + with);
+  } else if (is_shown && !is_first) {
+    Mark(at, node, "restart", Color::kOdd, with);
   }
   up_.Insert(node);
   // Nothing repeats for a new process.
@@ -453,7 +477,8 @@ void Lanes::Emit(const Row& row) {
     const int left = options_.width - static_cast<int>(row.cells.size()) - 1;
     const int least =
         options_.declared != nullptr ? kFieldColumns : kRemarkColumns;
-    absl::StrAppend(&line, " ", CutOff(row.remark, std::max(left, least)));
+    absl::StrAppend(&line, " ", CutOff(row.remark, std::max(left, least)),
+                    row.reaction);
   }
   while (!line.empty() && line.back() == ' ') line.pop_back();
   lines_.Add(line + "\n");

@@ -97,6 +97,8 @@ class Lanes : public Observer {
     std::string label;
     NodeSet receivers;
     NodeSet senders;  // In a declared mode, where equal messages share a line.
+    NodeSet may_react;  // Receivers whose decisions and replies share it too.
+    std::string reaction;
   };
   struct Departure {
     Time at;
@@ -131,6 +133,9 @@ class Lanes : public Observer {
                   const Message& message);
   void DrawInFull(Time at, const Transmission& transmission,
                   const std::string& remark);
+  // Adds to the line of the message that has caused it, if that is the current one.
+  bool React(Time at, NodeId node, absl::string_view glyph,
+             absl::string_view phrase);
   void DrawArrow(Row& row, NodeId from, NodeSet to, absl::string_view label,
                  bool lost) const;
   void Flush();
