@@ -14,8 +14,8 @@
 // is still joining takes its roster and its voters from its files alone: more than f
 // keys of an earlier configuration in its log may have been stolen since.
 //
-// Invariants: the roster has one key per node number, names this machine, and changes only in Relink.
-// A machine that is out stays out. It keeps one report of each kind per node number.
+// Invariants: the roster has one key per node number, names this machine, and changes only in
+// Relink. A machine that is out stays out. It keeps one report of each kind per node number.
 
 #ifndef DISTDB_CORE_MEMBERSHIP_TRACKER_H_
 #define DISTDB_CORE_MEMBERSHIP_TRACKER_H_

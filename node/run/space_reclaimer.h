@@ -6,9 +6,9 @@
 // A node whose disk is full cannot apply the deletes that the others have committed since. If a
 // quorum of other voters is ahead of it, is healthy, and holds clearly less data, it *evicts* old
 // segments of values. It keeps its votes and log entries, and fetches again what is still in use.
-// Without such segments, or in raft with fewer such voters, it takes their smaller snapshot into its reserve. They send one because
-// they *shed* the entries that it lacks. If that does not fit either, and all other voters are
-// such, it recovers as after a lost disk.
+// Without such segments, or in raft with fewer such voters, it takes their smaller snapshot into
+// its reserve. They send one because they *shed* the entries that it lacks. If that does not fit
+// either, and all other voters are such, it recovers as after a lost disk.
 //
 // Not thread-safe.
 
