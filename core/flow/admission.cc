@@ -70,7 +70,11 @@ Time Admission::DeadlineOf(const WaitingWrite& write) const {
 
 Time Admission::ExpiryOf(const WaitingWrite& write) const {
   if (!write.has_deadline) return DeadlineOf(write);
-  return DeadlineOf(write) - std::min(TimeToCommit(), TimeoutOf(write) / 3);
+  const Duration timeout = TimeoutOf(write);
+  // With less time than the last write took, it would commit only after its client has left.
+  const Duration least = std::min(latency_ * 5 / 4, timeout * 3 / 4);
+  return DeadlineOf(write) -
+         std::max(std::min(TimeToCommit(), timeout / 3), least);
 }
 
 Duration Admission::TimeToCommit() const {

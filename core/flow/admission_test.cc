@@ -305,6 +305,18 @@ TEST_F(AdmissionTest, ClientsThatDoNotStateTheirTimeoutsStillGetTheCapacity) {
   }
 }
 
+TEST_F(AdmissionTest, NoWriteIsAdmittedWithLessTimeThanTheLastOneTook) {
+  for (const int percent : {20, 40, 60}) {
+    delay_ = kTimeout / 100 * percent;
+    clients_.resize(1);
+    clients_[0].per_second = 400;
+    Run(60 * kSecond);
+    Run(60 * kSecond);
+    EXPECT_GT(clients_[0].tally.served, 0) << percent;
+    EXPECT_LE(clients_[0].tally.late, clients_[0].tally.served / 10) << percent;
+  }
+}
+
 TEST_F(AdmissionTest, ABulkLoadOfSlowWritesStaysWithinTheRequestTimeout) {
   clients_ = {{.sender = {.connection = 1}}};
   time_per_byte_ = 5'000;
