@@ -121,10 +121,13 @@ void Driver::AnswerWhoWaits() {
 }
 
 SegmentedLog::Room Driver::RoomForSnapshots() const {
+  const bool fits = snapshot_fits_ == nullptr || !replica_->IsMakingRoom() ||
+                    replica_->replicator().IsWritingSnapshot() ||
+                    snapshot_fits_();
   // With few values, the first refusal makes the replica write a snapshot if that frees space.
   // But in mode ordered that may first need a request through the log.
   return {.snapshot_bytes = replica_->SnapshotBytesMax(),
-          .give_up = replica_->IsMakingRoom(),
+          .give_up = replica_->IsMakingRoom() && fits,
           .may_borrow = log_->HasManyValues() || disk_full_ ||
                         replica_->config().mode == Mode::kOrdered};
 }

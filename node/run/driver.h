@@ -132,6 +132,10 @@ class Driver {
     return log_->position() - snapshot_position_;
   }
   // The node will start over without its log, as after Effects::differs.
+  // The reserve is released for a snapshot only if this returns true. May be null.
+  void set_snapshot_fits(std::function<bool()> fits) {
+    snapshot_fits_ = std::move(fits);
+  }
   void AbandonLog(const std::string& why) {
     disk_status_.Update(absl::AbortedError(why));
   }
@@ -229,6 +233,7 @@ class Driver {
   // When the mark is synced, if nothing else is before.
   Time mark_due_ = kNever;
   bool disk_full_ = false;
+  std::function<bool()> snapshot_fits_;
   // The last record when Mend was called, until that has been done.
   std::optional<Token> mend_after_;
   Token snapshot_begin_;  // Of the last snapshot begun since the start;

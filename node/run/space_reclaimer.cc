@@ -34,6 +34,32 @@ uint64_t SnapshotBytesOf(const Store& store) {
 
 }  // namespace
 
+SpaceReclaimer::SpaceReclaimer(const DiskWatch* disk, Driver* driver,
+                               Narrator* narrator)
+    : disk_(*disk), driver_(*driver), narrator_(*narrator) {
+  // A snapshot that runs out of room would leave none for a smaller one from the others.
+  driver_.set_snapshot_fits([this] {
+    const Replica& replica = driver_.replica();
+    return !IsDispensable() || Fits(SnapshotBytesOf(replica.store()));
+  });
+}
+
+bool SpaceReclaimer::Fits(uint64_t snapshot_bytes) const {
+  return snapshot_bytes <=
+         driver_.log().reserve_bytes() + disk_.free_bytes().value_or(0);
+}
+
+bool SpaceReclaimer::IsDispensable() const {
+  const Replica& replica = driver_.replica();
+  const NodeSet healthy = replica.Voters().Where([&](NodeId voter) {
+    const auto found = reports_.find(voter);
+    return found != reports_.end() &&
+           due_at_ < found->second.at + kReportLifetime + kSecond;
+  });
+  return healthy.size() >=
+         RowOf(replica.config().mode).nodes_needed(replica.Voters().size());
+}
+
 void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
   if (vitals.disk_is_full) {
     full_peers_bytes_ =
@@ -120,9 +146,7 @@ bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
   const SegmentedLog& log = driver_.log();
   const Replica& replica = driver_.replica();
   // One that does not fit would only use up the reserve.
-  if (IsShort() &&
-      snapshot_bytes > log.reserve_bytes() + disk_.free_bytes().value_or(0))
-    return false;
+  if (IsShort() && !Fits(snapshot_bytes)) return false;
   if (shedding_snapshots_ > 0 || log.values().WantsSnapshot()) return true;
   const ValueSegments::Usage& usage = log.values().usage();
   const uint64_t segment = log.segment_bytes();

@@ -32,8 +32,10 @@ namespace distdb {
 class SpaceReclaimer {
  public:
   // All of them outlive it.
-  SpaceReclaimer(const DiskWatch* disk, Driver* driver, Narrator* narrator)
-      : disk_(*disk), driver_(*driver), narrator_(*narrator) {}
+  SpaceReclaimer(const DiskWatch* disk, Driver* driver, Narrator* narrator);
+  ~SpaceReclaimer() { driver_.set_snapshot_fits(nullptr); }
+  SpaceReclaimer(const SpaceReclaimer&) = delete;
+  SpaceReclaimer& operator=(const SpaceReclaimer&) = delete;
 
   // Once in each iteration, before the driver's FinishTurn.
   void Turn(Time now);
@@ -58,6 +60,9 @@ class SpaceReclaimer {
   bool HasShrunk() const;
   // Of the segments that are not retired, which a restart reads.
   uint64_t RecentBytes() const;
+  bool Fits(uint64_t snapshot_bytes) const;
+  // Whether a quorum of other voters is healthy, so that this node may fall behind.
+  bool IsDispensable() const;
   bool WantsSnapshot(uint64_t snapshot_bytes) const;
   void RequestSnapshot(Time now, uint64_t snapshot_bytes);
   uint64_t DataBytes() const;
