@@ -122,8 +122,7 @@ void Driver::AnswerWhoWaits() {
 
 SegmentedLog::Room Driver::RoomForSnapshots() const {
   const bool fits = snapshot_fits_ == nullptr || !replica_->IsMakingRoom() ||
-                    replica_->replicator().IsWritingSnapshot() ||
-                    snapshot_fits_();
+                    is_amid_snapshot_ || snapshot_fits_();
   // With few values, the first refusal makes the replica write a snapshot if that frees space.
   // But in mode ordered that may first need a request through the log.
   return {.snapshot_bytes = replica_->SnapshotBytesMax(),
@@ -209,7 +208,7 @@ void Driver::NoteSnapshot() {
   for (const Record& record : effects_.persist) {
     if (record.kind == RecordKind::kSnapshotBegin) {
       snapshot_begin_ = record.token;
-      has_end_ = false;
+      has_end_ = is_amid_snapshot_ = false;
     }
     if (IsOfSnapshot(record.kind)) {
       snapshot_at_ = turn_began_->monotonic;
@@ -276,8 +275,11 @@ void Driver::Persist() {
     disk_status_ = status;
     return;
   }
-  if (std::exchange(has_snapshot_pending_, false))
+  if (std::exchange(has_snapshot_pending_, false)) {
     snapshot_position_ = log_->position();
+    // The entries before its first record are applied only once that is durable.
+    is_amid_snapshot_ = snapshot_begin_ <= held_.durable() && !has_end_;
+  }
   // While a snapshot makes room, nothing else is taken.
   if (disk_full_ && first != Token(0) && !replica_->IsMakingRoom()) {
     host_->OnDisk("");

@@ -131,11 +131,11 @@ class Driver {
   uint64_t BytesSinceSnapshot() const {
     return log_->position() - snapshot_position_;
   }
-  // The node will start over without its log, as after Effects::differs.
-  // The reserve is released for a snapshot only if this returns true. May be null.
+  // The reserve is released for a new snapshot only if this returns true. May be null.
   void set_snapshot_fits(std::function<bool()> fits) {
     snapshot_fits_ = std::move(fits);
   }
+  // The node will start over without its log, as after Effects::differs.
   void AbandonLog(const std::string& why) {
     disk_status_.Update(absl::AbortedError(why));
   }
@@ -234,6 +234,7 @@ class Driver {
   Time mark_due_ = kNever;
   bool disk_full_ = false;
   std::function<bool()> snapshot_fits_;
+  bool is_amid_snapshot_ = false;  // A part of the store has been written.
   // The last record when Mend was called, until that has been done.
   std::optional<Token> mend_after_;
   Token snapshot_begin_;  // Of the last snapshot begun since the start;

@@ -39,14 +39,9 @@ SpaceReclaimer::SpaceReclaimer(const DiskWatch* disk, Driver* driver,
     : disk_(*disk), driver_(*driver), narrator_(*narrator) {
   // A snapshot that runs out of room would leave none for a smaller one from the others.
   driver_.set_snapshot_fits([this] {
-    const Replica& replica = driver_.replica();
-    return !IsDispensable() || Fits(SnapshotBytesOf(replica.store()));
+    return !IsDispensable() || SnapshotBytesOf(driver_.replica().store()) <=
+                                   driver_.log().reserve_bytes();
   });
-}
-
-bool SpaceReclaimer::Fits(uint64_t snapshot_bytes) const {
-  return snapshot_bytes <=
-         driver_.log().reserve_bytes() + disk_.free_bytes().value_or(0);
 }
 
 bool SpaceReclaimer::IsDispensable() const {
@@ -146,7 +141,9 @@ bool SpaceReclaimer::WantsSnapshot(uint64_t snapshot_bytes) const {
   const SegmentedLog& log = driver_.log();
   const Replica& replica = driver_.replica();
   // One that does not fit would only use up the reserve.
-  if (IsShort() && !Fits(snapshot_bytes)) return false;
+  if (IsShort() &&
+      snapshot_bytes > log.reserve_bytes() + disk_.free_bytes().value_or(0))
+    return false;
   if (shedding_snapshots_ > 0 || log.values().WantsSnapshot()) return true;
   const ValueSegments::Usage& usage = log.values().usage();
   const uint64_t segment = log.segment_bytes();

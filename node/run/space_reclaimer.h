@@ -60,7 +60,6 @@ class SpaceReclaimer {
   bool HasShrunk() const;
   // Of the segments that are not retired, which a restart reads.
   uint64_t RecentBytes() const;
-  bool Fits(uint64_t snapshot_bytes) const;
   // Whether a quorum of other voters is healthy, so that this node may fall behind.
   bool IsDispensable() const;
   bool WantsSnapshot(uint64_t snapshot_bytes) const;

@@ -19,6 +19,7 @@
 #include "node/command/database_client.h"
 #include "node/demo/local_cluster.h"
 #include "node/sim/cases/machines.h"
+#include "node/testing/http_client.h"
 #include "node/testing/program.h"
 #include "node/testing/test_cluster.h"
 #include "node/testing/workload.h"
@@ -135,6 +136,58 @@ TEST(FullDiskTest, AllDisksMayBeFullAtOnce) {
   ExpectAllHold(*cluster, load->answered());
 }
 
+// Each batch has 100 keys, with values that stay in memory.
+void WriteBatches(RespClient& redis, const std::string& command, int first,
+                  int end) {
+  for (int batch = first; batch < end; ++batch) {
+    std::vector<std::string> words{command};
+    for (int key = 0; key < 100; ++key) {
+      words.push_back(absl::StrCat(batch, "/", key));
+      if (command == "MSET") words.emplace_back(300, 'v');
+    }
+    ASSERT_TRUE(redis.Call(words, kTestPatience).ok());
+  }
+}
+
+TEST(FullDiskTest, ALeaderWhoseDataOutgrowsItsReserveKeepsItsLog) {
+  for (const int batches : {40, 60, 80}) {
+    TestCluster cluster(4, "segment_bytes: 65536 http_address: '127.0.0.1:0'",
+                        ORDERED);
+    const int full = cluster.AwaitLeader();
+    const int other = full == 1 ? 2 : 1;
+    const Endpoint http = HttpEndpoint(cluster.Told(other));
+    const auto revision = [&] {
+      const std::string reply =
+          HttpPoster(http, "/v3/kv/range", R"({"key":"AA=="})").Hear();
+      const size_t at = reply.find(R"("revision":")") + 12;
+      return reply.substr(at, reply.find('"', at) - at);
+    };
+    ASSERT_TRUE(
+        Eventually([&] { return Put(*cluster, other, "key", "a").ok(); }));
+    revision();  // This begins the history.
+    RespClient redis =
+        *RespClient::Connect(cluster->endpoint(other), kTestPatience);
+    WriteBatches(redis, "MSET", 0, 80);
+    WriteBatches(redis, "DEL", 0, 80);
+    MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(0);
+    WriteBatches(redis, "MSET", 0, batches);
+    ASSERT_TRUE(Eventually([&] {
+      return absl::StrContains(Status(*cluster, other),
+                               ", 1 with a full disk; ");
+    })) << batches
+        << cluster.Told(full);
+    WriteBatches(redis, "DEL", 1, batches);
+    HttpPoster(http, "/v3/kv/compaction",
+               absl::StrCat(R"({"revision":")", revision(), "\"}"))
+        .Hear();
+    EXPECT_TRUE(Eventually([&] {
+      return Put(*cluster, full, "key", "b").ok();
+    })) << cluster.Told(full);
+    EXPECT_THAT(cluster.Told(full),
+                ::testing::Not(HasSubstr("deletes its log")));
+  }
+}
+
 struct FullFollower {
   ReplicationMode mode = RAFT;
   bool has_dead_node = false;
@@ -148,23 +201,13 @@ TEST_P(FullFollowerTest, WithOnlyShortValuesItCatchesUpAndKeepsItsLog) {
   ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "a").ok(); }));
   const int full = cluster.Counter(1, "leader") == 4 ? 3 : 4;
   RespClient redis = *RespClient::Connect(cluster->endpoint(1), kTestPatience);
-  const auto write = [&](const std::string& command, int first, int end) {
-    for (int batch = first; batch < end; ++batch) {
-      std::vector<std::string> words{command};
-      for (int key = 0; key < 100; ++key) {
-        words.push_back(absl::StrCat(batch, "/", key));
-        if (command == "MSET") words.emplace_back(300, 'v');
-      }
-      ASSERT_TRUE(redis.Call(words, kTestPatience).ok());
-    }
-  };
-  write("MSET", 0, 100);
+  WriteBatches(redis, "MSET", 0, 100);
   MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(0);
-  write("MSET", 100, 200);
+  WriteBatches(redis, "MSET", 100, 200);
   ASSERT_TRUE(Eventually([&] {
     return absl::StrContains(Status(*cluster, 1), ", 1 with a full disk; ");
   }));
-  write("DEL", 50, 200);
+  WriteBatches(redis, "DEL", 50, 200);
   if (GetParam().has_dead_node)
     cluster.Kill(cluster.Counter(1, "leader") == 2 ? 1 : 2);
   EXPECT_TRUE(Eventually([&] { return Put(*cluster, full, "key", "b").ok(); }))
