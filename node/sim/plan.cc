@@ -437,12 +437,11 @@ Time Plan::TimeOfPut(Time from, int later) const {
   return from;
 }
 
-// In one timeout the leader has to commit 256 KiB, and two puts of each node. The other clients'
-// writes, the votes and the headers count as one more.
+// In one timeout the leader has to commit 256 KiB, and two puts of each node.
 Duration Plan::StableElectionTimeout() const {
   const int puts =
       std::max(static_cast<int>((256 << 10) / load.value_bytes) + 1,
-               2 * (voters + endpoints) + 1);
+               2 * (voters + endpoints));
   return puts * kSecond / load.capacity;
 }
 
