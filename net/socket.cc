@@ -221,6 +221,14 @@ void LimitUnsentBytes(const UniqueFd& socket) {
   SetOption(socket.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, 128 * 1024);
 }
 
+PendingInput PeekInput(int socket) {
+  char byte = 0;
+  const ssize_t got = recv(socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
+  if (got > 0) return PendingInput::kBytes;
+  return got < 0 && errno == EAGAIN ? PendingInput::kNothing
+                                    : PendingInput::kEnd;
+}
+
 absl::StatusOr<UniqueFd> Accept(const UniqueFd& listener) {
   UniqueFd fd(
       accept4(listener.get(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));

@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/types.h"
 #include "net/unique_fd.h"
 
 namespace distdb {
@@ -68,6 +69,14 @@ absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket);
 // Keeps little unsent data in the socket of a client, where it would otherwise take megabytes. A
 // small response would wait behind those, and a slow reader would seem to have stalled.
 void LimitUnsentBytes(const UniqueFd& socket);
+
+// A client that closes its side sooner after a request has not timed out. It has nothing more to
+// send, and still wants its writes.
+inline constexpr Duration kShortestClientTimeout = 100 * kMillisecond;
+
+// What a read would find. A broken connection counts as ended.
+enum class PendingInput { kNothing, kBytes, kEnd };
+PendingInput PeekInput(int socket);
 
 // The next connection that waits. A closed UniqueFd when none waits; an error when the
 // process is out of descriptors or memory.

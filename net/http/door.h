@@ -74,11 +74,6 @@ class HttpDoor {
            std::max(budget_.ReserveOf(DescriptorUse::kShortHttp) / 2,
                     DescriptorsPerClient());
   }
-  // How many connections surely fit into half the reserve.
-  size_t ClientsInHalfTheReserve() const {
-    return budget_.ReserveOf(DescriptorUse::kShortHttp) / 2 /
-           DescriptorsPerClient();
-  }
   // Whether all that was said inside has left.
   bool IsIdle() const;
 

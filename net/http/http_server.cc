@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstddef>
 #include <limits>
 #include <map>
@@ -21,6 +20,7 @@
 #include "net/http/door.h"
 #include "net/http/stream_writer.h"
 #include "net/http/upload_budget.h"
+#include "net/socket.h"
 
 namespace distdb {
 namespace {
@@ -32,9 +32,6 @@ constexpr unsigned kOneThread = MHD_USE_NO_THREAD_SAFETY;
 #else
 constexpr unsigned kOneThread = 0;
 #endif
-
-// A client that closes its side sooner has not timed out: it has just nothing more to send.
-constexpr Duration kShortestTimeout = 100 * kMillisecond;
 
 constexpr absl::string_view kPortIsFull =
     "too many watches, locks and connections are open, so the request "
@@ -60,13 +57,6 @@ int SocketOf(MHD_Connection* connection) {
       ->connect_fd;
 }
 
-bool HasHungUp(MHD_Connection* connection) {
-  char byte = 0;
-  const ssize_t got =
-      recv(SocketOf(connection), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-  return got == 0 || (got < 0 && errno != EAGAIN);
-}
-
 void SetTimeout(MHD_Connection* connection, unsigned seconds) {
   MHD_set_connection_option(connection, MHD_CONNECTION_OPTION_TIMEOUT, seconds);
 }
@@ -82,8 +72,6 @@ struct Exchange {
   bool is_post = false;
   bool is_long = false;  // A long POST that was admitted.
   bool closes = false;   // The connection ends with the answer.
-  bool is_read_only = false;
-  bool is_download = false;  // Not long, but its response is a stream or large.
   HttpPost post;
   size_t body_bytes_max = 0;  // Its Content-Length, if it has one.
   bool is_large = false;      // It has a share of the budget, or waits for one.
@@ -130,7 +118,6 @@ class Server final : public HttpServer, private FdHandler {
     log_ = log;
     door_->SetLog(std::move(log));
   }
-  void NoteReadOnly(HttpId id) override;
   void Answer(HttpId id, HttpAnswer answer) override;
   void Say(HttpId id, std::string line) override;
   void End(HttpId id) override;
@@ -176,8 +163,6 @@ class Server final : public HttpServer, private FdHandler {
   MHD_Result HandOver(Exchange& exchange);
   // The library does not watch a suspended connection.
   void WatchForHangUp(Exchange& exchange);
-  // False: it is refused, because slow readers would lock out health checks and gRPC.
-  bool AdmitDownload(Exchange& exchange);
   void Resume(Exchange& exchange);
   // Only the library knows whether a whole answer has stalled, so this gives it its timeout back.
   void ForbidPauses(Exchange& exchange);
@@ -195,7 +180,6 @@ class Server final : public HttpServer, private FdHandler {
   TimerId timer_;  // When it wants to look for connections that stand still.
   std::map<HttpId, std::unique_ptr<Exchange>> exchanges_;
   HttpId last_id_ = 0;
-  size_t downloads_ = 0;  // Of the exchanges.
   // The library owns their sockets.
   std::map<const MHD_Connection*, HttpDoor::Connection> clients_;
   bool has_resumed_ = false;
@@ -480,11 +464,11 @@ MHD_Result Server::HandOver(Exchange& exchange) {
   MHD_suspend_connection(exchange.connection);
   if (exchange.is_long) {
     WatchForHangUp(exchange);
-  } else if (!exchange.is_read_only && exchange.lookout_timer == TimerId()) {
+  } else if (exchange.lookout_timer == TimerId()) {
     exchange.lookout_timer =
-        loop_.AddTimer(loop_.now() + kShortestTimeout, [this, &exchange] {
+        loop_.AddTimer(loop_.now() + kShortestClientTimeout, [this, &exchange] {
           if (!exchange.answer.has_value() && exchange.stream == nullptr &&
-              !HasHungUp(exchange.connection))
+              PeekInput(SocketOf(exchange.connection)) != PendingInput::kEnd)
             WatchForHangUp(exchange);
         });
   }
@@ -514,7 +498,6 @@ ssize_t Server::OnWantsMore(Exchange& exchange) {
 
 void Server::OnCompleted(Exchange* exchange) {
   if (exchange->is_large) uploads_.Release(exchange->id);
-  if (exchange->is_download) --downloads_;
   loop_.Cancel(exchange->lookout_timer);
   if (exchange->is_long)
     clients_.at(exchange->connection)
@@ -531,31 +514,9 @@ void Server::Resume(Exchange& exchange) {
   MHD_resume_connection(exchange.connection);
 }
 
-void Server::NoteReadOnly(HttpId id) {
-  const auto found = exchanges_.find(id);
-  if (found != exchanges_.end()) found->second->is_read_only = true;
-}
-
-bool Server::AdmitDownload(Exchange& exchange) {
-  if (exchange.is_long) return true;
-  if (exchange.is_read_only && door_->IsCrowded() &&
-      downloads_ >= door_->ClientsInHalfTheReserve()) {
-    log_(kPortIsFull);
-    exchange.closes = true;
-    Refuse(exchange, posts_->Refusal(MHD_HTTP_SERVICE_UNAVAILABLE,
-                                     std::string(kPortIsFull)));
-    return false;
-  }
-  exchange.is_download = true;
-  ++downloads_;
-  return true;
-}
-
 void Server::Answer(HttpId id, HttpAnswer answer) {
   const auto found = exchanges_.find(id);
   if (found == exchanges_.end() || found->second->answer.has_value()) return;
-  if (answer.body.size() > kLongBacklogBytes && !AdmitDownload(*found->second))
-    return;
   found->second->answer = std::move(answer);
   Resume(*found->second);
 }
@@ -565,7 +526,7 @@ void Server::Say(HttpId id, std::string line) {
   if (found == exchanges_.end()) return;
   Exchange& exchange = *found->second;
   if (exchange.stream == nullptr) {
-    if (exchange.answer.has_value() || !AdmitDownload(exchange)) return;
+    if (exchange.answer.has_value()) return;
     exchange.lookout.reset();
     exchange.stream = std::make_unique<StreamWriter>(
         &loop_, exchange.takes_chunks, [this, &exchange](bool complete) {

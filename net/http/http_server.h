@@ -20,8 +20,7 @@
 // Bounds, and what happens:
 //   - each connection has a share of the DescriptorBudget (door.h). Without room there, a long POST
 //     gets 503, and an HTTP/2 connection may not stay. While the port is crowded, an HTTP/1
-//     connection ends with its answer, and a read gets 503 in place of a large response if such
-//     responses hold half the reserve for short requests;
+//     connection ends with its answer;
 //   - a connection that is idle for kPatienceSeconds is closed, unless it waits for an answer or
 //     is sent a stream or a large answer. Unread, these stay until ResetStalled or CloseStalled;
 //   - a body beyond HttpPosts::BodyBytesMax is answered with 413, at once where the
@@ -135,8 +134,6 @@ class HttpReplies {
   virtual void Abort(HttpId id) = 0;
   // The bytes of a stream that have not been sent yet.
   virtual size_t Unread(HttpId id) const = 0;
-  // The request changes nothing, so it may still be refused once its response proves large.
-  virtual void NoteReadOnly(HttpId /*id*/) {}
   // Equal for the requests that share a connection at one time, and below 2^63.
   virtual uint64_t ConnectionKey(HttpId id) const { return id; }
 };

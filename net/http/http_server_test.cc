@@ -389,28 +389,30 @@ TEST_P(HttpServerTest, KeptConnectionsAndWatchesLeaveRoomForAHealthCheck) {
   EXPECT_TRUE(Turn([&] { return posts_.back().second.body == "next"; }));
 }
 
-TEST_P(HttpServerTest, SlowReadersOfLargeResponsesLeaveRoomForAHealthCheck) {
+TEST_P(HttpServerTest, LargeResponsesAreServedUpToTheLastDescriptor) {
   const size_t places = Places(DescriptorUse::kShortHttp);
+  // A new connection needs room for TLS.
+  const size_t readers = GetParam() == Speech::kTls ? places : places - 2;
   std::vector<std::unique_ptr<Stream>> clients;
-  while (clients.size() < places - 3) {
+  while (clients.size() < readers) {
     clients.push_back(Say(Post("/range", "{}")));
     ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
   }
-  const std::string large(16 * kLongBacklogBytes, 'x');
+  ASSERT_LT(budget_.Available(DescriptorUse::kShortHttp),
+            HttpDoor::kTlsDescriptors);
+  const std::string large = std::string(16 * kLongBacklogBytes, 'x') + "end";
   for (const auto& [id, post] : posts_) {
-    // The last one has written, and must not be told otherwise.
-    if (id != posts_.back().first) server_->NoteReadOnly(id);
     id % 2 == 0 ? server_->Say(id, large)
                 : server_->Answer(id, {.body = large});
   }
-  EXPECT_THAT(Hear(clients.front(), "xxx"), StartsWith("HTTP/1.1 200"));
-  EXPECT_THAT(Hear(clients.back(), "xxx"), StartsWith("HTTP/1.1 200"));
-  for (const size_t last : {places - 5, places - 6})
-    ASSERT_THAT(Hear(clients[last], "\r\n"), StartsWith("HTTP/1.1 503"));
-  for (int i = 0; i < 10; ++i) {
-    clients.push_back(Say("GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"));
-    Hear(clients.back(), "/livez\n");
-  }
+  for (const std::unique_ptr<Stream>& client : clients)
+    ASSERT_THAT(Hear(client, "\r\n"), StartsWith("HTTP/1.1 200"));
+
+  const std::unique_ptr<Stream> queued =
+      Say("GET /livez HTTP/1.1\r\nHost: a\r\n\r\n", Speech::kClear);
+  server_->End(posts_.back().first);
+  Hear(clients.back(), "xend");
+  EXPECT_THAT(Hear(queued, "/livez\n"), StartsWith("HTTP/1.1 200"));
 }
 
 TEST_P(HttpServerTest, TheSocketHidesLittleOfASlowReadersProgress) {

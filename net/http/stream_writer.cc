@@ -4,7 +4,6 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <cerrno>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -52,11 +51,9 @@ void StreamWriter::OnReady(Interest ready) {
   // Reading is not asked for then, so this is a hang-up, which is told again and again.
   if (ready.read && is_deaf_) return Finish(false);
   if (ready.read) {
-    char byte = 0;
-    const ssize_t got = recv(socket_.get(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    const bool is_there = got > 0 || (got < 0 && errno == EAGAIN);
-    if (!is_there) return Finish(false);
-    is_deaf_ = got > 0;
+    const PendingInput input = PeekInput(socket_.get());
+    if (input == PendingInput::kEnd) return Finish(false);
+    is_deaf_ = input == PendingInput::kBytes;
   }
   Write();
 }

@@ -50,15 +50,6 @@ Duration RetryTime(const EtcdMethod& method, const HttpPost& post) {
   return timeout == 0 ? kLongest : std::min(timeout, kLongest);
 }
 
-bool IsReadOnly(EtcdMessage& request) {
-  auto* const txn = MessageAs<etcdserverpb::TxnRequest>(request);
-  if (txn == nullptr)
-    return MessageAs<etcdserverpb::RangeRequest>(request) != nullptr;
-  const auto is_range = &etcdserverpb::RequestOp::has_request_range;
-  return std::ranges::all_of(txn->success(), is_range) &&
-         std::ranges::all_of(txn->failure(), is_range);
-}
-
 HttpAnswer JsonAnswer(int code, std::string json) {
   json += "\n";
   return {.code = code, .type = "application/json", .body = std::move(json)};
@@ -221,7 +212,6 @@ void EtcdGateway::Start(HttpId id, const EtcdMethod& method,
       post.body.empty() ? absl::OkStatus() : FromJson(post.body, *request);
   if (!status.ok()) return api_.Finish(stream, status);
   calls_[id].stream = stream;
-  if (IsReadOnly(*request)) http_->NoteReadOnly(id);
   api_.OnRequest(stream, *request);
   api_.OnHalfClose(stream);
 }

@@ -170,12 +170,10 @@ void Session::Read() {
   }
 }
 
-// A client that never meant to wait for replies closes sooner, and still wants its writes.
 void Session::AbandonWrites() const {
-  constexpr Duration kShortestTimeout = 100 * kMillisecond;
   const Duration since_close =
       input_ended() ? loop_->now() - input_ended_at_ : 0;
-  context_.backend->Abandon(id(), kShortestTimeout + since_close);
+  context_.backend->Abandon(id(), kShortestClientTimeout + since_close);
 }
 
 void Session::Pump() {
