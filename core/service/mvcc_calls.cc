@@ -166,11 +166,15 @@ void MvccCalls::Barrier(const Context& context, bool serializable,
   reads_.Read(context.stream, std::move(needs), std::move(then));
 }
 
+bool MvccCalls::MustBeginHistory(const Context& context) const {
+  return !host_.status().HasHistory() &&
+         (host_.status().FirstFormat() >= kEntryFormat2 ||
+          context.account.has_value());
+}
+
 void MvccCalls::Write(const Context& context, const etcd::Request& request,
                       OnResponse then) {
-  if (!host_.status().HasHistory() &&
-      (host_.status().FirstFormat() >= kEntryFormat2 ||
-       context.account.has_value())) {
+  if (MustBeginHistory(context)) {
     return Barrier(
         context, /*serializable=*/false,
         [=, this](const StoreView&) { Write(context, request, then); });
@@ -221,6 +225,10 @@ void MvccCalls::Propose(const Context& context, const etcd::Request& request,
 }
 
 void MvccCalls::Handle(const Context& context, const etcd::Request& write) {
+  if (MustBeginHistory(context)) {
+    return Barrier(context, /*serializable=*/false,
+                   [=, this](const StoreView&) { Handle(context, write); });
+  }
   // The response is read when the write is applied, which must not wait for the disk.
   std::vector<Value> values;
   reads_.gate().TryRead(kOnceLoaded, [&](const StoreView& view) {

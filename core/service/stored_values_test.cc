@@ -120,6 +120,17 @@ TEST_F(ColdValuesTest, AWriteWaitsOnlyForTheValuesThatItReads) {
   EXPECT_EQ(responses_[Ask(unread)].size(), 1u);
 }
 
+TEST_F(ColdValuesTest, TheWriteThatBeginsTheHistoryWaitsForItsValuesToo) {
+  store_ = Store();
+  Put("k/1");
+  is_cold_ = true;
+  const StreamId stream = Ask(etcd::Put{.key = "k/1", .prev_kv = true});
+  EXPECT_EQ(disk_.reads, 0);
+  FinishPrefetches();
+  EXPECT_GT(disk_.reads, 0);
+  EXPECT_EQ(responses_[stream].size(), 1u);
+}
+
 TEST_F(ColdValuesTest, ACampaignThatEndsWhileItAwaitsTheDiskGivesUpItsKey) {
   for (const int64_t lease : {1, 2}) Ask(etcd::LeaseGrant{lease, 60});
   Ask(Acquire{"e", 1});
