@@ -274,6 +274,8 @@ std::vector<Request> Admission::TakeAdmitted(Time now,
         TimedWrite{.id = {admitted_.back().client, admitted_.back().request},
                    .admitted_at = now};
   }
+  if (timed_.has_value() && !ordinary_.queue.empty())
+    timed_->round.is_limited = true;
   return std::exchange(admitted_, {});
 }
 

@@ -253,6 +253,22 @@ TEST_F(AdmissionTest, NoQueueGrowsWhereOneWriteOfEachNodeExceedsTheTarget) {
   }
 }
 
+TEST_F(AdmissionTest, ABurstAfterALightLoadBeginsWithOneLargeWriteOfEachNode) {
+  time_per_byte_ = 1'250;
+  for (const size_t bytes : {20'000, 30'000, 40'000, 60'000}) {
+    OfferAtEachNode(0);
+    for (Client& client : clients_) client.bytes = bytes;
+    for (size_t write = 0; write < 10 * kNodes; ++write) {
+      Send(write % kNodes);
+      Run(2 * kTarget);
+    }
+    for (size_t write = 0; write < 3 * kNodes; ++write) Send(write % kNodes);
+    Run(kMillisecond);
+    EXPECT_EQ(flying_.size(), size_t{kNodes}) << bytes;
+    Run(kTimeout);
+  }
+}
+
 TEST_F(AdmissionTest, AStallRefusesWhatWaitsAndLeavesLittleInFlight) {
   clients_ = {{.per_second = 60},
               {.per_second = 40, .sender = {.connection = 2}}};

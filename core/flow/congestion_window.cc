@@ -79,7 +79,13 @@ void CongestionWindow::Grow(const Round& round, Time now) {
       0.75 * static_cast<double>(timeout_) /
       static_cast<double>(std::max<Duration>(round.latency, 1)) *
       static_cast<double>(round.own_bytes);
-  const auto scaled = static_cast<double>(Scaled(used, /*factor_max=*/2));
+  size_t wanted = Scaled(used, /*factor_max=*/2);
+  if (!round.is_limited) {
+    const size_t share = Scaled(round, /*factor_max=*/2 * round.members) /
+                         static_cast<size_t>(round.members);
+    wanted = std::max(round.own_bytes, share);
+  }
+  const auto scaled = static_cast<double>(wanted);
   // The constant makes the windows of competing nodes converge.
   const size_t confirmed =
       static_cast<size_t>(std::min(scaled, in_time)) + kBytesMin / 2;

@@ -6,6 +6,9 @@
 // doubles. After two late rounds in a row it shrinks likewise. A single one may be a hiccup.
 // It never grows so far that, at the measured rate, writes would come close to their timeout.
 //
+// A burst reaches all nodes at once. So unless writes have waited for it, a window exceeds what the
+// round has used only up to the node's share of that rate.
+//
 // The allowed latency is the target, or about twice the idle cluster's latency if that is more.
 // Any quick round lowers it. It rises only if writes are late although all nodes together have next
 // to nothing in flight. Otherwise each node would take the others' queue for the idle latency.
@@ -33,6 +36,7 @@ class CongestionWindow {
         0;  // Of this node's writes that were answered, it included.
     size_t other_bytes = 0;  // Of other nodes' writes that were applied.
     int members = 1;
+    bool is_limited = false;  // Writes have waited for the window.
   };
 
   CongestionWindow(Duration target, Duration timeout, size_t bytes_max);

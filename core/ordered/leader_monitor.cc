@@ -51,9 +51,13 @@ Duration LeaderMonitor::UsualLatency(NodeId leader) const {
   return *usual + pace_.sync();
 }
 
+Time LeaderMonitor::OwnPendingSince() const {
+  if (!node_.proposals.IsWaiting()) return kNever;
+  return std::max(node_.proposals.waiting_since(), queue_.excused_until);
+}
+
 Time LeaderMonitor::ProposalPendingSince() const {
-  Time since =
-      node_.proposals.IsWaiting() ? node_.proposals.waiting_since() : kNever;
+  Time since = OwnPendingSince();
   for (const auto& [origin, proposal] : forwarded_) {
     since = std::min(since, proposal.since);
   }
@@ -71,9 +75,7 @@ bool LeaderMonitor::AwaitsOwnStore(NodeId origin) const {
 }
 
 Time LeaderMonitor::CensoredSince() const {
-  Time censored = node_.proposals.IsWaiting() && !AwaitsOwnStore(node_.self())
-                      ? node_.proposals.waiting_since()
-                      : kNever;
+  Time censored = AwaitsOwnStore(node_.self()) ? kNever : OwnPendingSince();
   const Duration least = node_.config.raft.election_timeout;
   for (const auto& [origin, proposal] : forwarded_) {
     if (AwaitsOwnStore(origin)) continue;
@@ -297,6 +299,23 @@ void LeaderMonitor::NoteCommit() {
     --backoff_;
     backoff_changed_at_ = node_.now;
   }
+}
+
+void LeaderMonitor::NoteApplied(const Entry& entry, Duration latency) {
+  const bool earns_time =
+      node_.configuration.members().Serves(entry.instance.origin);
+  pace_.NoteApplied(node_.now, entry, latency, Timeout(), earns_time);
+  // If queued writes were broadcast, their copies would make the queue outlast the timeout. One that
+  // is overdue already gets no more time, or it would be broadcast again.
+  const Duration least = node_.config.raft.election_timeout;
+  if (!earns_time || !node_.proposals.IsWaiting() ||
+      node_.now >= OwnPendingSince() + Timeout() / 2)
+    return;
+  if (queue_.since != node_.proposals.waiting_since())
+    queue_ = {.since = node_.proposals.waiting_since()};
+  queue_.bytes += entry.payload.size();
+  queue_.excused_until =
+      std::min(node_.now, queue_.since + QueueTime(queue_.bytes, least));
 }
 
 void LeaderMonitor::NoteViewEntered(Effects& effects) {

@@ -4,7 +4,8 @@
 // A voter suspects the leader of its view, and broadcasts GIVE_UP, when
 //   1. work has been pending for Timeout() without a commit, or one proposal has
 //      been pending that long while others commit (censorship), or a quorum has
-//      waited that long for the view to start; a slow local disk or large entries extend this;
+//      waited that long for the view to start; a slow local disk or large entries extend this,
+//      and a proposal's timer stands still while a short queue commits ahead of it;
 //   2. the link to the leader closes, or is down as the view is entered;
 //   3. the leader equivocates or orders an invalid entry, or a committed log
 //      supersedes its log (Abandon); or it proposes an unsafe initial log;
@@ -129,6 +130,8 @@ class LeaderMonitor {
   // For a leader that the operator has brought in, by a transfer or a reconfiguration.
   void ShortenTimeout(NodeId leader);
   void NoteCommit();
+  // `latency` is the UsualLatency.
+  void NoteApplied(const Entry& entry, Duration latency);
   void NoteViewEntered(Effects& effects);
   void NoteViewInstalled(Effects& effects);
   Pace& pace() { return pace_; }
@@ -146,7 +149,8 @@ class LeaderMonitor {
     archive(pace_, suspected_view_, ended_view_, InPlace{requests_},
             has_lost_leader_, is_timer_running_, waiting_since_, installed_at_,
             backoff_, backoff_changed_at_, transferee_, transfer_until_,
-            transfer_after_, has_timed_out_, insists_until_, forwarded_);
+            transfer_after_, has_timed_out_, insists_until_, forwarded_,
+            queue_);
   }
 
  private:
@@ -157,6 +161,17 @@ class LeaderMonitor {
     void Fields(auto& archive) { archive(view, transferee); }
   };
 
+  // What has committed ahead of this node's oldest proposal.
+  struct Queue {
+    Time since;
+    uint64_t bytes = 0;
+    Time excused_until;
+
+    void Fields(auto& archive) { archive(since, bytes, excused_until); }
+  };
+
+  // Since when that proposal is pending, without its time in the queue; or kNever.
+  Time OwnPendingSince() const;
   bool AwaitsOwnStore(NodeId origin) const;
   // Since when the leader owes this node a proposal, or kNever.
   Time CensoredSince() const;
@@ -199,6 +214,7 @@ class LeaderMonitor {
   View transfer_after_ =
       0;  // The transferee is to lead a later view than this.
   std::map<NodeId, Forwarded> forwarded_;
+  Queue queue_;
 };
 
 }  // namespace distdb::ordered

@@ -16,17 +16,19 @@ constexpr Duration kEasedAfter = 120;
 // The leader sends each byte to several nodes.
 Duration TimeToReplicate(uint64_t bytes) { return 4 * Way::TimeFor(bytes); }
 
-// How long a write may wait behind so many bytes. A saturated cluster keeps a short queue
-// (core/flow/README.md), which gets more time. Both rates are fixed, so no leader can lower them.
+// How long a write may wait behind so many bytes. Both rates are fixed, so no leader can lower them.
 Duration TimeFor(uint64_t bytes, Duration patience) {
-  constexpr Duration kBytesPerPatience = 256 * 1024;
-  const auto queued = static_cast<Duration>(
-      std::min<uint64_t>(bytes, kBytesPerPatience / 4 * 3));
-  return std::max(TimeToReplicate(bytes),
-                  queued * (patience / kBytesPerPatience));
+  return std::max(TimeToReplicate(bytes), QueueTime(bytes, patience));
 }
 
 }  // namespace
+
+Duration QueueTime(uint64_t bytes, Duration timeout) {
+  constexpr Duration kBytesPerTimeout = 256 * 1024;
+  const auto queued = static_cast<Duration>(
+      std::min<uint64_t>(bytes, kBytesPerTimeout / 4 * 3));
+  return queued * (timeout / kBytesPerTimeout);
+}
 
 void Pace::NoteWritten(Time now, uint64_t record) {
   if (record_ != 0) return;

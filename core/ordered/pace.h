@@ -25,6 +25,10 @@
 
 namespace distdb::ordered {
 
+// A saturated cluster keeps a short queue (core/flow/README.md). This is the time that a write is
+// allowed for the `bytes` that commit ahead of it, and at most three quarters of the timeout.
+Duration QueueTime(uint64_t bytes, Duration timeout);
+
 class Pace {
  public:
   // `numbers`: so many nodes there may be.

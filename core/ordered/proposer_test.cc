@@ -183,6 +183,42 @@ TEST_F(CongestionTest, ABroadcastIsNotRepeatedWithinATimeout) {
   EXPECT_EQ(ReceiversAfter(1), node_.others());
 }
 
+class QueueTest : public CongestionTest {
+ protected:
+  // Proposes a write, ahead of which another node's entries commit at that rate for so long. Returns
+  // the time until the write is broadcast.
+  Duration TimeUntilBroadcast(size_t bytes_per_timeout, Duration time) {
+    constexpr int kSteps = 20;
+    const Entry other{0,
+                      1,
+                      {Epoch(1), NodeId(3), Seq(1)},
+                      Payload(std::string(bytes_per_timeout / kSteps, 'v'))};
+    const Time start = node_.now;
+    Propose();
+    monitor_.UpdateTimer();
+    while (ReceiversAfter(timeout_ / kSteps) != node_.others()) {
+      if (node_.now > start + time) continue;
+      monitor_.NoteCommit();
+      monitor_.NoteApplied(other, /*latency=*/0);
+    }
+    return node_.now - start;
+  }
+};
+
+TEST_F(QueueTest, AWriteBehindAShortQueueIsNeitherBroadcastNorOverdue) {
+  EXPECT_GT(TimeUntilBroadcast(256 << 10, 2 * timeout_), timeout_);
+  EXPECT_GT(monitor_.NextDeadline(), node_.now);
+}
+
+TEST_F(QueueTest, NoTrafficHidesCensorshipForTwoTimeouts) {
+  EXPECT_LE(TimeUntilBroadcast(2 << 20, 10 * timeout_), timeout_ * 5 / 4);
+  EXPECT_LE(monitor_.NextDeadline(), node_.now + timeout_ / 2);
+}
+
+TEST_F(QueueTest, ALeaderThatFallsSilentGainsNoTime) {
+  EXPECT_LE(TimeUntilBroadcast(2 << 20, timeout_ / 10), timeout_ * 6 / 10);
+}
+
 TEST_F(CongestionTest, ABroadcastSparesTheLeaderThatHasOrderedTheWrite) {
   log_.Append(OwnWrite(), /*record=*/0);
   EXPECT_EQ(ReceiversAfter(timeout_ / 2),
