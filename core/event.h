@@ -98,14 +98,18 @@ struct Loaded {
 // In mode ordered, peers cause snapshots too. So kLastRoom asks for none, and says that those of
 // the next minute should free these entries: the disk may have no room for a second one. In modes
 // bracha and broadcast it frees, at once, the payloads that are kept for absent members.
+//
+// kRoom asks for nothing, and says that the disk would now take about `room_bytes` of records.
 struct LoadFailed {
   static constexpr Token kRecoveredEntry{~uint64_t{0}};
   static constexpr Token kFreeSpace{~uint64_t{1}};
   static constexpr Token kShortOfSpace{~uint64_t{2}};
   static constexpr Token kLastRoom{~uint64_t{3}};
+  static constexpr Token kRoom{~uint64_t{4}};
 
   Token token;
   std::string why;
+  uint64_t room_bytes = 0;
 };
 
 struct PeerUp {

@@ -247,6 +247,8 @@ void Replica::Step(const Event& event, Effects& effects) {
               replicator.HandleLoaded(record, effects);
           },
           [&](const LoadFailed& failed) {
+            if (failed.token == LoadFailed::kRoom)
+              return replicator.NoteDiskRoom(failed.room_bytes);
             values_.HandleLoaded(failed.token, nullptr);
             replicator.HandleLoadFailed(failed.token, effects);
           },

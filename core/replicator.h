@@ -115,6 +115,8 @@ class Replicator : public Streams {
   virtual size_t SnapshotBytesMax() const { return 0; }
   // The store has an MVCC history, and a snapshot of it would take at most so much.
   virtual void NoteStateBytes(size_t /*bytes*/) {}
+  // The disk would now take about so much more. A driver need not report this.
+  virtual void NoteDiskRoom(uint64_t /*bytes*/) {}
   // Whether a snapshot under way waits for the next entries of the store. Only
   // one chunk is on its way to disk at a time.
   virtual bool WantsEntries() const { return false; }

@@ -137,7 +137,7 @@ void FieldsOf(Archive& archive, Loaded& loaded) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, LoadFailed& failed) {
-  archive(failed.token, failed.why);
+  archive(failed.token, failed.why, failed.room_bytes);
 }
 
 template <typename Archive>

@@ -437,9 +437,7 @@ void Engine::ApplyCommitted(Effects& effects) {
   while (log.CanApply() && !checkpoints_.IsDue()) {
     const uint64_t bytes_before = log.applied_bytes();
     const Entry& entry = log.ApplyNext();
-    monitor_.pace().NoteApplied(
-        node_.now, entry, latency, monitor_.Timeout(),
-        node_.configuration.members().Serves(entry.instance.origin));
+    monitor_.NoteApplied(entry, latency);
     if (entry.LetsInDisk()) {
       readmission_.NoteApplied(entry, effects);
       checkpoints_.NoteReadmission(entry);
@@ -583,7 +581,8 @@ void Engine::CatchUp(Effects& effects) {
     node_.Send(node_.others(), Get(), effects);
     if (node_.AwaitsCheckpoint()) return;
     readmission_.NoteLacksState(effects);
-  } else if (attestations_.IsCorrectVoterAhead()) {
+  } else if (attestations_.IsCorrectVoterAhead() ||
+             fetcher_.DraftExceedsDisk()) {
     node_.Send(node_.others(), kWhichCheckpoints, effects);
   }
   fetcher_.AskForCertificates(effects);

@@ -224,6 +224,10 @@ void StateTransfer::CancelIfObsolete() {
       node_.log.Has(download_.state.place)) {
     slow_sources_ = 0;
     Cancel();
+  } else if (node_.wal.journal().full()) {
+    // This checkpoint may be from before the deletes that make the data fit.
+    const Attestation* const best = attestations_.FindBest();
+    if (best != nullptr && best->index > download_.attestation.index) Cancel();
   }
 }
 

@@ -42,13 +42,12 @@ void Wal::Tick(Time now, Effects& effects) {
 }
 
 uint64_t Wal::BurstBytesMax() const {
-  constexpr uint64_t kFirstBytes = 256 * 1024;
   // That checkpoint needs the whole reserve.
   if (snapshots_.IsMakingRoom() && snapshots_.is_under_way()) return 0;
-  if (journal_.full()) return kFirstBytes;
-  return refused_at_.has_value()
-             ? std::max(kFirstBytes, durable_bytes_ - *refused_at_)
-             : UINT64_MAX;
+  if (journal_.full()) return Journal::kSmallBurstBytes;
+  const uint64_t taken =
+      refused_at_.has_value() ? durable_bytes_ - *refused_at_ : UINT64_MAX;
+  return std::clamp(taken, Journal::kSmallBurstBytes, journal_.BurstBytesMax());
 }
 
 void Wal::CountBytes(const Record& record) {

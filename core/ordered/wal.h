@@ -67,6 +67,7 @@ class Wal {
   // The most that one fetch should append, since a retry needs room for all that was refused. After
   // a refusal it starts small, and doubles as the disk takes it.
   uint64_t BurstBytesMax() const;
+  void NoteRoom(uint64_t bytes) { journal_.set_room_bytes(bytes); }
 
   uint64_t appended_entries() const { return entries_.appended; }
   // The highest commit index in the records of this process, and in the durable ones.

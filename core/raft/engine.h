@@ -88,6 +88,7 @@ class Engine final : public Replicator {
     return node_.wal.snapshots().IsMakingRoom();
   }
   void NoteStateBytes(size_t bytes) override;
+  void NoteDiskRoom(uint64_t bytes) override { node_.wal.NoteRoom(bytes); }
   size_t SnapshotBytesMax() const override {
     return node_.wal.snapshots().BytesMax();
   }

@@ -161,7 +161,8 @@ void ValueFetcher::Advance(Effects& effects) {
   size_t bytes = 0;
   bool has_wrong_size = false;
   VisitNames(runs_[run_], [&](const EntryItem& item) {
-    if (bytes >= kWantedBytesMax ||
+    if (bytes >=
+            std::min<uint64_t>(kWantedBytesMax, journal_.BurstBytesMax()) ||
         wanted_.size() >= Lowered(Knob::kWantedValues, kWantedValuesMax))
       return;
     const auto found = known_.find(item.stored_digest);

@@ -86,6 +86,7 @@ void DiskWatch::Look() {
 void DiskWatch::OnLooked() {
   look_at_ = std::exchange(looks_since_, kNever) + kInterval;
   free_bytes_ = found_;
+  ++measurements_;
   constexpr uint64_t kSpareSegments = 16;
   const SegmentedLog& log = driver_.log();
   // Some of the spare segments are in the reserve.

@@ -61,6 +61,8 @@ class DiskWatch {
   }
   // Not set: not known yet, or the system does not say.
   std::optional<uint64_t> free_bytes() const { return free_bytes_; }
+  // How often that has been measured.
+  uint64_t measurements() const { return measurements_; }
 
  private:
   // The oldest question that the disk has not answered; kNever: there is none.
@@ -76,6 +78,7 @@ class DiskWatch {
   bool is_nearly_full_ = false;
   bool is_filling_ = false;
   std::optional<uint64_t> free_bytes_;
+  uint64_t measurements_ = 0;
   Time look_at_;  // When to look next; kNever while it looks.
   Time looks_since_ = kNever;
   uint64_t looked_at_position_ = 0;  // Of the log.

@@ -120,9 +120,16 @@ void Driver::AnswerWhoWaits() {
   AnswerAll();
 }
 
+uint64_t Driver::SnapshotBytes() const {
+  const Store& store = replica_->store();
+  return store.snapshot_bytes() +
+         (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
+}
+
 SegmentedLog::Room Driver::RoomForSnapshots() const {
-  const bool fits = snapshot_fits_ == nullptr || !replica_->IsMakingRoom() ||
-                    is_amid_snapshot_ || snapshot_fits_();
+  const bool fits = !is_dispensable_ || !replica_->IsMakingRoom() ||
+                    is_amid_snapshot_ ||
+                    SnapshotBytes() <= log_->reserve_bytes();
   // With few values, the first refusal makes the replica write a snapshot if that frees space.
   // But in mode ordered that may first need a request through the log.
   return {.snapshot_bytes = replica_->SnapshotBytesMax(),

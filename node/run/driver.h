@@ -131,10 +131,11 @@ class Driver {
   uint64_t BytesSinceSnapshot() const {
     return log_->position() - snapshot_position_;
   }
-  // The reserve is released for a new snapshot only if this returns true. May be null.
-  void set_snapshot_fits(std::function<bool()> fits) {
-    snapshot_fits_ = std::move(fits);
-  }
+  // What a snapshot of the store would take now.
+  uint64_t SnapshotBytes() const;
+  // While the cluster can do without this node, only a snapshot that fits gets the reserve. One
+  // that runs out of room would leave none for a smaller one from the others.
+  void set_is_dispensable(bool is) { is_dispensable_ = is; }
   // The node will start over without its log, as after Effects::differs.
   void AbandonLog(const std::string& why) {
     disk_status_.Update(absl::AbortedError(why));
@@ -233,7 +234,7 @@ class Driver {
   // When the mark is synced, if nothing else is before.
   Time mark_due_ = kNever;
   bool disk_full_ = false;
-  std::function<bool()> snapshot_fits_;
+  bool is_dispensable_ = false;
   bool is_amid_snapshot_ = false;  // A part of the store has been written.
   // The last record when Mend was called, until that has been done.
   std::optional<Token> mend_after_;

@@ -27,22 +27,11 @@ uint64_t AppliedIndexOf(const std::vector<StateMark>& marks) {
   return marks.empty() ? 0 : marks.front().position;
 }
 
-uint64_t SnapshotBytesOf(const Store& store) {
-  return store.snapshot_bytes() +
-         (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
-}
-
 }  // namespace
 
 SpaceReclaimer::SpaceReclaimer(const DiskWatch* disk, Driver* driver,
                                Narrator* narrator)
-    : disk_(*disk), driver_(*driver), narrator_(*narrator) {
-  // A snapshot that runs out of room would leave none for a smaller one from the others.
-  driver_.set_snapshot_fits([this] {
-    return !IsDispensable() || SnapshotBytesOf(driver_.replica().store()) <=
-                                   driver_.log().reserve_bytes();
-  });
-}
+    : disk_(*disk), driver_(*driver), narrator_(*narrator) {}
 
 bool SpaceReclaimer::IsDispensable() const {
   const Replica& replica = driver_.replica();
@@ -66,17 +55,31 @@ void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
   } else {
     reports_[peer] = {now, AppliedIndexOf(vitals.states), *vitals.data_bytes};
   }
+  driver_.set_is_dispensable(IsDispensable());
+}
+
+void SpaceReclaimer::ReportRoom() {
+  if (!driver_.HasLogOrder() ||
+      std::exchange(reported_measurement_, disk_.measurements()) ==
+          disk_.measurements())
+    return;
+  // The current segment is allocated already.
+  const uint64_t room =
+      disk_.free_bytes().value_or(INT64_MAX) + driver_.log().segment_bytes();
+  driver_.Handle(LoadFailed{.token = LoadFailed::kRoom, .room_bytes = room});
 }
 
 void SpaceReclaimer::Turn(Time now) {
+  ReportRoom();
   // A fast writer could fill a small disk within a second.
   if (now < due_at_ &&
       driver_.log().position() < position_ + driver_.log().segment_bytes())
     return;
   due_at_ = now + kSecond;
+  driver_.set_is_dispensable(IsDispensable());
   if (driver_.replica().IsApplying()) return;
   SegmentedLog& log = driver_.log();
-  const uint64_t snapshot_bytes = SnapshotBytesOf(driver_.replica().store());
+  const uint64_t snapshot_bytes = driver_.SnapshotBytes();
   if (std::exchange(snapshot_at_, driver_.snapshot_at()) !=
       driver_.snapshot_at())
     stored_bytes_ = snapshot_bytes;
@@ -181,8 +184,7 @@ void SpaceReclaimer::RequestSnapshot(Time now, uint64_t snapshot_bytes) {
 }
 
 uint64_t SpaceReclaimer::DataBytes() const {
-  return driver_.log().values().usage().live_bytes +
-         SnapshotBytesOf(driver_.replica().store());
+  return driver_.log().values().usage().live_bytes + driver_.SnapshotBytes();
 }
 
 std::optional<uint64_t> SpaceReclaimer::IntactDataBytes() const {

@@ -33,9 +33,6 @@ class SpaceReclaimer {
  public:
   // All of them outlive it.
   SpaceReclaimer(const DiskWatch* disk, Driver* driver, Narrator* narrator);
-  ~SpaceReclaimer() { driver_.set_snapshot_fits(nullptr); }
-  SpaceReclaimer(const SpaceReclaimer&) = delete;
-  SpaceReclaimer& operator=(const SpaceReclaimer&) = delete;
 
   // Once in each iteration, before the driver's FinishTurn.
   void Turn(Time now);
@@ -54,6 +51,8 @@ class SpaceReclaimer {
     uint64_t data_bytes = 0;
   };
 
+  // Passes each new measurement of the free space on to the replica.
+  void ReportRoom();
   // This begins before writes are refused, so that dead space alone never causes that.
   bool IsShort() const;
   // Most data is gone, so a state transfer costs a lagging member less than the log would.
@@ -75,6 +74,7 @@ class SpaceReclaimer {
   Driver& driver_;
   Narrator& narrator_;
   Time due_at_;
+  uint64_t reported_measurement_ = 0;
   // How long no snapshot must have been written before it asks for one. It doubles while these
   // free nothing, as when a peer still needs an older one.
   Duration pause_ = 0;

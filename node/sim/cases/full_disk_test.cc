@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -215,6 +216,63 @@ TEST_P(FullFollowerTest, WithOnlyShortValuesItCatchesUpAndKeepsItsLog) {
   EXPECT_EQ(Contents(*cluster, full).size(), 5'001u);
   EXPECT_THAT(cluster.Told(full), ::testing::Not(HasSubstr("deletes its log")));
 }
+
+enum class Gap { kEntries, kNewLeader, kCompacted };
+// The number is the free bytes of its disk.
+using ReturningFollowerTest =
+    ::testing::TestWithParam<std::tuple<ReplicationMode, int, Gap>>;
+
+TEST_P(ReturningFollowerTest, ItHasMissedMoreThanItsDiskHoldsAndKeepsItsLog) {
+  const auto& [mode, free_bytes, gap] = GetParam();
+  TestCluster cluster(
+      4,
+      absl::StrCat(
+          "segment_bytes: 65536 snapshot_log_bytes: 131072",
+          gap == Gap::kCompacted ? " retained_bytes_max: 16777216" : ""),
+      mode);
+  const int leader = cluster.AwaitLeader();
+  const int full = leader == 4 ? 3 : 4;
+  const int server = leader == 1 ? 2 : 1;
+  const int keys = gap == Gap::kCompacted ? 460 : 260;
+  const auto put = [&](int id, int key) {
+    return Eventually([&] {
+      return Put(*cluster, id, absl::StrCat(key),
+                 absl::StrCat(key, std::string(50'000, 'v')))
+          .ok();
+    });
+  };
+  for (int key = 0; key < 60; ++key) ASSERT_TRUE(put(full, key));
+  cluster.Kill(full);
+  MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(free_bytes);
+  for (int key = 60; key < keys; ++key) ASSERT_TRUE(put(server, key));
+  if (gap == Gap::kNewLeader) {
+    cluster.Kill(leader);
+    cluster.Start(leader);
+    ASSERT_TRUE(put(server, 0));
+  }
+  EXPECT_FALSE(cluster->Start(full).ok()) << "it cannot catch up yet";
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(Status(*cluster, server),
+                             ", 1 with a full disk; ");
+  })) << cluster.Told(full);
+  std::vector<std::string> words{"DEL"};
+  for (int key = 5; key < keys; ++key) words.push_back(absl::StrCat(key));
+  ASSERT_TRUE(RespClient::Connect(cluster->endpoint(server), kTestPatience)
+                  ->Call(words, kTestPatience)
+                  .ok());
+  ASSERT_TRUE(put(full, 0)) << cluster.Told(full);
+  EXPECT_TRUE(
+      Eventually([&] { return cluster->Connect(full)->List("", {}).ok(); }));
+  EXPECT_EQ(Contents(*cluster, full), Contents(*cluster, server));
+  EXPECT_THAT(cluster.Told(full), ::testing::Not(HasSubstr("deletes its log")));
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Gaps, ReturningFollowerTest,
+    ::testing::Combine(::testing::Values(RAFT, ORDERED),
+                       ::testing::Values(0, 1'000'000),
+                       ::testing::Values(Gap::kEntries, Gap::kNewLeader,
+                                         Gap::kCompacted)));
 
 TEST(FullDiskTest, WhatIsKeptForADeadNodeGivesWayToDeletes) {
   for (const ReplicationMode mode : {BRACHA, BROADCAST}) {
