@@ -264,13 +264,16 @@ void Operator::Add(bool votes) {
   const std::string log =
       node.process == nullptr ? "" : node.earlier_output + node.process->output;
   // A power failure may come between the first two lines. A node that finds the configuration in
-  // its log at a start logs neither, but no longer says that it has no data.
+  // its log at a start logs neither, but no longer says that it has no data. In mode ordered it
+  // may name the leader at once, which only a node with a configuration knows.
   story_.Expect(
       Own().commands,
       absl::StrContains(log, "caught up by state transfer") ||
           absl::StrContains(log, "membership configuration") ||
           (!node.earlier_output.empty() &&
-           absl::StrContains(node.process->output, "no leader is known\n")),
+           (absl::StrContains(node.process->output, "no leader is known\n") ||
+            (plan_.mode == Mode::kOrdered &&
+             absl::StrContains(node.process->output, " leads in term ")))),
       "members add has succeeded before the node has caught up");
   ExpectPrinted({"members"}, node.key);
 }
