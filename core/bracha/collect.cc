@@ -8,6 +8,13 @@
 #include "core/largest.h"
 
 namespace distdb::bracha {
+namespace {
+
+Seq OneWindowBefore(Seq seq, const Config& config) {
+  return seq > Seq(config.window) ? seq - config.window : Seq(0);
+}
+
+}  // namespace
 
 Seq Engine::DeliveredEverywhere(NodeId origin) const {
   Seq everywhere = StreamOf(origin).watermark();
@@ -33,8 +40,7 @@ Seq Engine::NeededByNobody(NodeId origin) const {
     return everywhere;
   }
   const Seq enough = DeliveredByEnough(origin);
-  const Seq held =
-      enough > Seq(config_.window) ? enough - config_.window : Seq(0);
+  const Seq held = OneWindowBefore(enough, config_);
   return std::max({everywhere, stream.Excess(held, retention_.for_absent),
                    stream.Excess(enough, retention_.for_absent_max)});
 }
@@ -48,8 +54,7 @@ void Engine::DropRetained(Effects& effects) {
       const Peer& state = peers_[peer.value()];
       if (state.up()) last = std::min(last, state.watermark(origin));
     }
-    if (enough > Seq(config_.window))
-      last = std::max(last, enough - config_.window);
+    last = std::max(last, OneWindowBefore(enough, config_));
     MaybeCollect(origin, effects, std::min(last, StreamOf(origin).watermark()));
   }
   DiscardBefore(effects);

@@ -8,6 +8,7 @@
 #include "core/check.h"
 #include "sim/checkers/claims.h"
 #include "sim/observe/fault_counters.h"
+#include "sim/plan/action.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/declaration.h"
 
@@ -40,10 +41,10 @@ bool HasFault(const ModeRow& row, size_t index) {
   if (HasEpochs(row.mode) &&
       is_among({kMembersChange, kInterruptedCommand, kCommandLie}))
     return fault != kCommandLie || row.survives_liars;
+  if (fault == kFreeSpace) return CanFreeSpace(row.mode);
   if (is_among({kIntruder, kCommandLie})) return row.mode == Mode::kOrdered;
   if (is_among({kHungDisk, kBridge, kMembersChange, kOldMachine,
-                kInterruptedCommand, kOutlivedRestart, kHours, kDamagedValue,
-                kFreeSpace}))
+                kInterruptedCommand, kOutlivedRestart, kHours, kDamagedValue}))
     return has_leader;
   return row.survives_liars || fault < kLie || fault > kScheduler;
 }

@@ -126,6 +126,14 @@ void PayloadsKept::MakeRoom(NodeId node, NodeId origin) {
   while (room.end < enough && kept() > for_absent_) ++room.end;
 }
 
+void PayloadsKept::NoteFullDisk(NodeId node) {
+  for (const NodeId origin : NodeSet::FirstN(population().nodes)) {
+    Seq& end = RoomOf(node, origin).end;
+    end = std::max(end, std::min(delivered_.Of(node, origin),
+                                 DeliveredByEnough(node, origin)));
+  }
+}
+
 Seq PayloadsKept::DeliveredByEnough(NodeId node, NodeId origin) {
   std::vector<Seq> delivered;
   for (const NodeId peer : NodeSet::FirstN(population().nodes)) {

@@ -7,7 +7,7 @@
 //
 // p may drop an instance once every other member has told p that it has
 // delivered it, or f + 1 others have told p that they have collected it, or, where p keeps
-// too much of the stream, enough that they have delivered it
+// too much of the stream or runs out of disk space, enough that they have delivered it
 // (core/bracha/retention.h). What it has skipped, it never had.
 //
 // It looks at what is delivered; at the oldest payload of a stream when a member
@@ -58,6 +58,9 @@ class PayloadsKept final : public StateChecker {
                        (receive->message.kind == MessageKind::kWatermark ||
                         receive->message.kind == MessageKind::kCollected);
     if (tells) HearMessage(at, node, *receive, replica);
+    const auto* const request = std::get_if<LoadFailed>(&event);
+    if (request != nullptr && request->token == LoadFailed::kLastRoom)
+      NoteFullDisk(node);
     if (!effects.proposed.empty() || !effects.delivered.empty() ||
         effects.discard_before != Token(0)) {
       CheckEffects(at, node, effects, replica);
@@ -95,6 +98,7 @@ class PayloadsKept final : public StateChecker {
   bool Hear(NodeId node, NodeId from, const Message& message);
   // What has been delivered may have been told of before.
   void MakeRoom(NodeId node, NodeId origin);
+  void NoteFullDisk(NodeId node);
   Seq DeliveredByEnough(NodeId node, NodeId origin);
   void NoteDelivery(NodeId node, const Delivery& delivery);
   void NoteSkipped(NodeId node, const std::vector<Dot>& skipped);

@@ -123,13 +123,14 @@ struct FullDisk {
   NodeId node;
   bool begins = true;
 };
-// In modes raft and ordered, a node asks its replica for a snapshot that frees space.
+// A node asks its replica for a snapshot that frees space.
 struct FreeSpace {
   NodeId node;
   bool sheds = false;  // It also drops the entries that lagging members need.
 };
 inline bool CanFreeSpace(Mode mode) {
-  return mode == Mode::kRaft || mode == Mode::kOrdered;
+  return mode == Mode::kRaft || mode == Mode::kOrdered ||
+         mode == Mode::kBracha || mode == Mode::kBroadcast;
 }
 // The wall clock of a node jumps, forward or back: by at most a second, or of a
 // node of Plan::false_clocks by as much as you like.

@@ -155,7 +155,6 @@ uint64_t SeedsWanted() {
 bool NeedsLeader(FaultName fault) {
   return fault == FaultName::kHungDisk || fault == FaultName::kBridge ||
          fault == FaultName::kOutlivedRestart ||
-         fault == FaultName::kFreeSpace ||
          fault == FaultOf(RareEvent::kStandAtOnce) ||
          fault == FaultOf(RareEvent::kWantVotesAgain) ||
          fault == FaultOf(RareEvent::kLeadOn) ||

@@ -307,7 +307,7 @@ void ReadActions(const Place& place, const scenario::Scenario& text,
     }
     if (action.has_free_space() && !CanFreeSpace(reader.plan().config.mode)) {
       reader.Fail(place.Error(
-          "action", i, "this mode has no `free_space`; use RAFT or ORDERED"));
+          "action", i, "this mode has no `free_space`; use a built-in mode"));
     }
     if (action.has_change() && reader.plan().actions.back().when.after) {
       reader.Fail(place.Error(

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "core/log/segmented_log.h"
+#include "core/modes.h"
 #include "core/replica.h"
 #include "sim/world/nodes.h"
 #include "sim/world/value_damage.h"
@@ -79,6 +80,13 @@ void Nodes::RefuseRecords(NodeId node) {
 void Nodes::Apply(const FreeSpace& request) {
   if (!TellTime(request.node)) return;
   run_.Count(FaultName::kFreeSpace);
+  if ((RowOf(run_.plan.config.mode).commands & kMayTransact) == 0) {
+    return StepNow(
+        request.node,
+        request.sheds
+            ? LoadFailed{LoadFailed::kLastRoom, "the disk is nearly full"}
+            : LoadFailed{Token(0), "a snapshot would free disk space"});
+  }
   StepNow(request.node,
           request.sheds
               ? LoadFailed{LoadFailed::kShortOfSpace, "the disk is nearly full"}
