@@ -217,8 +217,11 @@ absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket) {
   return EndpointBy(getsockname, socket);
 }
 
-void LimitUnsentBytes(const UniqueFd& socket) {
-  SetOption(socket.get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, 128 * 1024);
+bool HasSentWithin(int socket, Duration time) {
+  tcp_info info{};
+  socklen_t size = sizeof(info);
+  return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+         Duration{info.tcpi_last_data_sent} * kMillisecond < time;
 }
 
 PendingInput PeekInput(int socket) {

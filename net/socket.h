@@ -66,9 +66,9 @@ inline std::string PeerHost(const UniqueFd& socket) {
 // This end.
 absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket);
 
-// Keeps little unsent data in the socket of a client, where it would otherwise take megabytes. A
-// small response would wait behind those, and a slow reader would seem to have stalled.
-void LimitUnsentBytes(const UniqueFd& socket);
+// Whether TCP has sent data within that time. A socket buffers megabytes, so a slow reader may take
+// data steadily while no write succeeds.
+bool HasSentWithin(int socket, Duration time);
 
 // A client that closes its side sooner after a request has not timed out. It has nothing more to
 // send, and still wants its writes.

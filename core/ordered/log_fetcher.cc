@@ -98,14 +98,6 @@ const Draft* LogFetcher::DraftOf(const Place& head) const {
   return nullptr;
 }
 
-bool LogFetcher::DraftExceedsDisk() const {
-  if (!has_draft_ || is_active_ ||
-      (node_.OtherVoters() & node_.peers.up()).size() < node_.quorums().most)
-    return false;
-  return draft_.EndOf(node_.log.last_index(), node_.wal.journal().RoomBytes()) <
-         std::min(draft_.last(), node_.KnownCommitIndex());
-}
-
 void LogFetcher::Endorse(const Place& head, Wal& wal, Effects& effects) {
   if (has_draft_ && draft_.LastPlace() == head) {
     if (endorsed_.size() == kEndorsedMax) endorsed_.pop_front();

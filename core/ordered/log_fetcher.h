@@ -93,13 +93,6 @@ class LogFetcher {
   bool Holds(const Place& head) const {
     return node_.log.Has(head) || DraftOf(head) != nullptr;
   }
-  // A new view's log is written in one piece. This says whether the committed part of the one that
-  // was fetched exceeds the disk's room, while the other voters can do without this node. It then
-  // needs a checkpoint instead.
-  bool DraftExceedsDisk() const;
-  bool IsTooLargeToWrite(const Place& head) const {
-    return DraftOf(head) == &draft_ && DraftExceedsDisk();
-  }
   // A view may start with one of these logs, and no other correct node have it.
   const std::deque<Draft>& endorsed() const { return endorsed_; }
 

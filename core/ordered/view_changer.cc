@@ -168,7 +168,6 @@ void ViewChanger::MaybeJudge(Effects& effects) {
   ByteReader reader(proposal->payload.bytes());
   const SignedPlace head =
       ReadSigned(ReadNumbers<Choice>(proposal->digest).index, reader);
-  if (fetcher_.IsTooLargeToWrite(head.place)) return;
   if (!fetcher_.Holds(head.place)) {
     // A fetch of the same log for an earlier view may be asking a Byzantine node.
     if (!fetcher_.IsFetching(head.place) ||
@@ -312,7 +311,6 @@ void ViewChanger::HandleCertificate(NodeId from, const Beginning& certificate,
 bool ViewChanger::InstallOrFetch(const Beginning& certificate,
                                  Effects& effects) {
   const Place& head = certificate.place;
-  if (fetcher_.IsTooLargeToWrite(head)) return false;
   // After a state transfer, the commit index may be past the initial log.
   if (fetcher_.Holds(head) || head.index <= log_.commit_index()) {
     Install(certificate, effects);

@@ -66,6 +66,9 @@ class HttpDoor::Guest final : private FdHandler {
     return stream_ == nullptr && loop_.now() >= came_at_ + kFullPatience &&
            !Has(socket_, POLLIN);
   }
+  bool IsReading(Duration within) const {
+    return HasSentWithin(outside().get(), within);
+  }
   // Whether the client has been sent all that is there for him.
   bool IsIdle() const {
     return out_.empty() && !(inside_.is_open() && Has(inside_, POLLIN));
@@ -138,8 +141,9 @@ void HttpDoor::Guest::LookAgainLater(Duration after) {
   next_look_ =
       loop_.AddTimer(loop_.now() + after, [this, taken = taken_bytes_] {
         const bool goes_on =
-            inside_.is_open() && (taken_bytes_ > taken ||
-                                  !Has(inside_, POLLHUP) || !door_.IsCrowded());
+            inside_.is_open() &&
+            (taken_bytes_ > taken || IsReading(door_.patience_) ||
+             !Has(inside_, POLLHUP) || !door_.IsCrowded());
         if (!goes_on) return door_.Leave(id_);
         LookAgainLater(door_.patience_);
       });
@@ -227,7 +231,8 @@ Next HttpDoor::Guest::ShakeHands() {
   door_.hand_on_({.socket = UniqueFd(ends[1]),
                   .client = stream_->certified_name(),
                   .address = address_,
-                  .descriptors = descriptors_});
+                  .descriptors = descriptors_,
+                  .guest = id_});
   return Next::kGoOn;
 }
 
@@ -318,7 +323,6 @@ HttpDoor::~HttpDoor() {
 
 void HttpDoor::Take(UniqueFd connection) {
   ToleratePauses(connection);
-  LimitUnsentBytes(connection);
   const uint64_t id = ++last_guest_;
   Guest& guest = *guests_
                       .emplace(id, std::make_unique<Guest>(
@@ -335,6 +339,11 @@ bool HttpDoor::MayShakeHands() {
     handshake_steps_ = 0;
   }
   return ++handshake_steps_ <= kHandshakeStepsPerTurn;
+}
+
+bool HttpDoor::IsReading(uint64_t guest, Duration within) const {
+  const auto found = guests_.find(guest);
+  return found != guests_.end() && found->second->IsReading(within);
 }
 
 bool HttpDoor::IsIdle() const {

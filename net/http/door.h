@@ -54,6 +54,7 @@ class HttpDoor {
     std::unique_ptr<Stream> http2;  // In place of these three.
     // To be kept until the connection is closed.
     std::shared_ptr<DescriptorBudget::Share> descriptors;
+    uint64_t guest = 0;  // If the door relays its TLS.
   };
   using HandOn = std::function<void(Connection connection)>;
 
@@ -74,6 +75,8 @@ class HttpDoor {
            std::max(budget_.ReserveOf(DescriptorUse::kShortHttp) / 2,
                     DescriptorsPerClient());
   }
+  // HasSentWithin, for the TCP socket of Connection::guest.
+  bool IsReading(uint64_t guest, Duration within) const;
   // Whether all that was said inside has left.
   bool IsIdle() const;
 

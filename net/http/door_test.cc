@@ -213,16 +213,13 @@ TEST_F(HttpDoorTest, WhoSendsWithoutEndToNobodyLeavesOthersTheirTurn) {
   SayAllThatFits(inside_[0]);
   inside_.clear();
   const std::string piece(16 * 1024, 'x');
-  const auto pieces_that_fit = [&] {
-    int pieces = 0;
-    while (client->Write(piece).value_or(Transfer{}).bytes > 0) ++pieces;
-    return pieces;
+  const auto is_taken = [&] {
+    return client->Write(piece).value_or(Transfer{}).bytes > 0;
   };
-  const int buffered = pieces_that_fit();
+  while (is_taken()) {
+  }
   loop_->RunOnce(0);
-  // The one piece that it reads may make the kernel free a whole buffer.
-  EXPECT_LT(pieces_that_fit(), buffered / 8)
-      << "one turn has read all that there was";
+  EXPECT_FALSE(is_taken()) << "one turn has read all that there was";
 }
 
 TEST_F(HttpDoorTest, AClientThatClosesWithinThePrefaceIsDroppedAtOnce) {

@@ -1,5 +1,7 @@
 #include "net/http/http2_session.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -22,6 +24,8 @@ namespace {
 
 constexpr size_t kReadBytes = 64 * 1024;
 constexpr size_t kWriteBytes = 192 * 1024;
+// A small response waits behind all that the socket holds, which would otherwise be megabytes.
+constexpr int kUnsentInSocketBytes = 128 * 1024;
 constexpr int32_t kWideWindowBytes = 1024 * 1024;
 // The library reopens a window once half of it is used. A narrowed client has almost 64 KiB less
 // than the library believes, and must still get that far.
@@ -160,6 +164,8 @@ bool Http2Session::CreateSession() {
 
 bool Http2Session::Start() {
   if (!CreateSession()) return false;
+  setsockopt(wire_->socket().get(), IPPROTO_TCP, TCP_NOTSENT_LOWAT,
+             &kUnsentInSocketBytes, sizeof(kUnsentInSocketBytes));
   const nghttp2_settings_entry settings[] = {
       {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, kStreamsMax},
       {NGHTTP2_SETTINGS_NO_RFC7540_PRIORITIES, 1}};

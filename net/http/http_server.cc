@@ -77,8 +77,8 @@ struct Exchange {
   bool is_large = false;      // It has a share of the budget, or waits for one.
   std::optional<HttpAnswer> answer;  // The body stays here while it is sent.
   bool was_handed_over = false;
-  bool may_pause =
-      false;  // Its answer is large, and is sent without a timeout.
+  // Since when a large answer is being sent, which has no timeout.
+  Time may_pause_since = kNever;
   bool is_suspended = false;
   std::unique_ptr<StreamWriter> stream;
   std::unique_ptr<StreamWriter>
@@ -88,8 +88,9 @@ struct Exchange {
   // How a stream has ended: MHD_CONTENT_READER_END_…
   std::optional<ssize_t> stream_end;
 
-  // What its stream adds to HttpServer::UnsentBytes.
+  // What it adds to HttpServer::UnsentBytes.
   size_t Backlog() const {
+    if (answer.has_value()) return answer->body.size();
     const size_t bytes = stream == nullptr ? 0 : stream->unread_bytes();
     return is_long && bytes <= kLongBacklogBytes ? 0 : bytes;
   }
@@ -164,8 +165,9 @@ class Server final : public HttpServer, private FdHandler {
   // The library does not watch a suspended connection.
   void WatchForHangUp(Exchange& exchange);
   void Resume(Exchange& exchange);
-  // Only the library knows whether a whole answer has stalled, so this gives it its timeout back.
-  void ForbidPauses(Exchange& exchange);
+  // Closes the connection, and returns true, if its client has left a stream or a large answer
+  // unread for `timeout`.
+  bool CloseIfStalled(Exchange& exchange, Duration timeout);
 
   EventLoop& loop_;
   const Handler handler_;
@@ -200,7 +202,7 @@ void OnCompleted(void* server, MHD_Connection* connection, void** seen,
                  MHD_RequestTerminationCode how) {
   if (*seen == nullptr) return;
   if (how == MHD_REQUEST_TERMINATED_COMPLETED_OK &&
-      static_cast<Exchange*>(*seen)->may_pause)
+      static_cast<Exchange*>(*seen)->may_pause_since != kNever)
     SetTimeout(connection, HttpServer::kPatienceSeconds);
   static_cast<Server*>(server)->OnCompleted(static_cast<Exchange*>(*seen));
   *seen = nullptr;
@@ -455,8 +457,10 @@ MHD_Result Server::HandOver(Exchange& exchange) {
     posts_->OnPost(exchange.id, std::move(exchange.post));
   }
   if (exchange.answer.has_value()) {
-    exchange.may_pause = exchange.answer->body.size() > kLongBacklogBytes;
-    if (exchange.may_pause) SetTimeout(exchange.connection, 0);
+    if (exchange.answer->body.size() > kLongBacklogBytes) {
+      exchange.may_pause_since = loop_.now();
+      SetTimeout(exchange.connection, 0);
+    }
     return Send(exchange);
   }
   if (exchange.stream != nullptr) return BeginStream(exchange);
@@ -563,30 +567,38 @@ size_t Server::Unread(HttpId id) const {
 
 size_t Server::UnsentBytes() const {
   size_t bytes = 0;
-  for (const auto& [id, exchange] : exchanges_) {
-    if (exchange->answer.has_value()) bytes += exchange->answer->body.size();
-    bytes += exchange->Backlog();
-  }
+  for (const auto& [id, exchange] : exchanges_) bytes += exchange->Backlog();
   return bytes;
 }
 
-void Server::ForbidPauses(Exchange& exchange) {
-  if (!std::exchange(exchange.may_pause, false)) return;
-  SetTimeout(exchange.connection, kPatienceSeconds);
-  has_resumed_ = true;
+bool Server::CloseIfStalled(Exchange& exchange, Duration timeout) {
+  if (exchange.stream != nullptr
+          ? !exchange.stream->IsStalled(timeout)
+          : exchange.may_pause_since > loop_.now() - timeout)
+    return false;
+  const int socket = SocketOf(exchange.connection);
+  const uint64_t guest = clients_.at(exchange.connection).guest;
+  if (guest == 0 ? HasSentWithin(socket, timeout)
+                 : door_->IsReading(guest, timeout))
+    return false;
+  Abort(exchange.id);
+  shutdown(socket, SHUT_RDWR);
+  return true;
 }
 
 size_t Server::ResetStalled(size_t bytes, Duration timeout) {
   for (const auto& [id, exchange] : exchanges_) {
     if (bytes == 0) break;
-    ForbidPauses(*exchange);
-    if (exchange->Backlog() == 0 || !exchange->stream->IsStalled(timeout))
+    const size_t backlog = exchange->Backlog();
+    // A whole answer is not cut off for being slow.
+    const Duration least =
+        exchange->stream == nullptr ? kPatienceSeconds * kSecond : 0;
+    if (backlog == 0 || !CloseIfStalled(*exchange, std::max(timeout, least)))
       continue;
     log_(
         "a client stopped reading a large response while others were waiting "
         "for memory, so its connection was closed");
-    bytes -= std::min(bytes, exchange->Backlog());
-    Abort(id);
+    bytes -= std::min(bytes, backlog);
   }
   return bytes;
 }
@@ -594,12 +606,9 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
 void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout) {
   for (const auto& [id, exchange] : exchanges_) {
     if (count == 0) return;
-    if (exchange->is_long != (use == DescriptorUse::kLongHttp)) continue;
-    ForbidPauses(*exchange);
-    if (exchange->stream == nullptr || !exchange->stream->IsStalled(timeout))
-      continue;
-    Abort(id);
-    --count;
+    if (exchange->is_long == (use == DescriptorUse::kLongHttp) &&
+        CloseIfStalled(*exchange, timeout))
+      --count;
   }
 }
 

@@ -415,15 +415,38 @@ TEST_P(HttpServerTest, LargeResponsesAreServedUpToTheLastDescriptor) {
   EXPECT_THAT(Hear(queued, "/livez\n"), StartsWith("HTTP/1.1 200"));
 }
 
-TEST_P(HttpServerTest, TheSocketHidesLittleOfASlowReadersProgress) {
-  const std::unique_ptr<Stream> client = Say(Post("/watch", ""));
+TEST_P(HttpServerTest, AResponseThatTheSocketHoldsEndsWithoutAReader) {
+  const std::unique_ptr<Stream> client = Say(Post("/range", ""));
   ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
-  constexpr size_t kMebibyte = 1024 * 1024;
-  server_->Say(posts_[0].first, std::string(32 * kMebibyte, 'x'));
-  Hear(client, "xxx");
-  int turns = 0;
-  Turn([&] { return ++turns > 20; });
-  EXPECT_GT(server_->Unread(posts_[0].first), 31 * kMebibyte);
+  server_->Answer(posts_[0].first, {.body = std::string(1024 * 1024, 'x')});
+  EXPECT_TRUE(Turn([&] { return ended_.size() == 1; }));
+}
+
+TEST_P(HttpServerTest, AReaderIsNotStalledWhileItDrainsTheSocket) {
+  constexpr Duration kTimeout = kSecond;
+  for (const bool is_stream : {true, false}) {
+    posts_.clear();
+    ended_.clear();
+    const std::unique_ptr<Stream> client = Say(Post("/range", ""));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));
+    const std::string large(32 * 1024 * 1024, 'x');
+    is_stream ? server_->Say(posts_[0].first, large)
+              : server_->Answer(posts_[0].first, {.body = large});
+    const Time overdue = EventLoop::ReadClock() + 2 * kTimeout;
+    Turn([&] { return loop_->now() > overdue; });
+    // This is too little to make the server's socket writable.
+    for (size_t read = 0; read < 512 * 1024;) read += Hear(client, "x").size();
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, kTimeout);
+    for (size_t read = 0; read < large.size() / 4;) {
+      read += Hear(client, "x").size();
+      ASSERT_TRUE(ended_.empty()) << is_stream;
+    }
+    EXPECT_TRUE(Turn([&] {
+      server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1,
+                            kTimeout / 10);
+      return ended_.size() == 1;
+    }));
+  }
 }
 
 TEST_P(HttpServerTest, ALongPostEndsWhenItsClientHangsUpBeforeAnyAnswer) {

@@ -174,7 +174,6 @@ void Server::Accept(UniqueFd socket) {
     WriteSome(socket, refusal).IgnoreError();
     return;
   }
-  LimitUnsentBytes(socket);
   const absl::StatusOr<Endpoint> local = LocalEndpoint(socket);
   std::unique_ptr<Stream> stream;
   if (options_.tls == nullptr) {
@@ -344,7 +343,7 @@ void Server::Sweep() {
     const Duration timeout = stalled.size() < wanted
                                  ? options_.crowded_stall_timeout
                                  : options_.stall_timeout;
-    if (session->stalled_since() <= now - timeout) {
+    if (session->IsStalled(timeout)) {
       stalled.push_back(session.get());
     } else if (session->GiveUpWhenStuck(now - options_.stuck_timeout)) {
       ++stats_.pipelines_cut_off;

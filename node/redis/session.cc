@@ -395,13 +395,18 @@ void Session::Linger() {
   });
 }
 
+bool Session::IsStalled(Duration timeout) const {
+  return stalled_since_ <= loop_->now() - timeout &&
+         !HasSentWithin(stream_->socket().get(), timeout);
+}
+
 bool Session::GiveUpWhenStuck(Time since) {
   // Others may have left memory to it.
   Update();
   if (CanGoOn()) PumpLater();
   // What strangers hold is no matter of memory; they are ended otherwise.
   if (!parsing_ || input_ended() || is_stranger() || MayRead() ||
-      stalled_since_ > since) {
+      !IsStalled(loop_->now() - since)) {
     return false;
   }
   const bool alone = counted_bytes_ >= memory_->session_bytes_max;

@@ -155,9 +155,8 @@ class Session : public FdHandler {
   bool has_kept_rights() const { return has_kept_rights_; }
   const std::string& network() const { return *context_.network; }
   bool has_output() const { return !output_.empty(); }
-  // Since when there is output and the client has taken none; kNever: there is
-  // none.
-  Time stalled_since() const { return stalled_since_; }
+  // Whether there is output, and the client has taken none for so long.
+  bool IsStalled(Duration timeout) const;
 
   uint64_t commands() const { return commands_; }
   uint64_t protocol_errors() const { return protocol_errors_; }
