@@ -10,6 +10,8 @@
 namespace distdb::bracha {
 namespace {
 
+constexpr uint64_t kSparedBytesMin = 64 * 1024;
+
 Seq OneWindowBefore(Seq seq, const Config& config) {
   return seq > Seq(config.window) ? seq - config.window : Seq(0);
 }
@@ -47,6 +49,13 @@ Seq Engine::NeededByNobody(NodeId origin) const {
 
 void Engine::DropRetained(Effects& effects) {
   if (!config_.bracha.transfers) return;
+  // With f = 1, a member can skip the last window whatever a Byzantine node does. Otherwise that
+  // stays, as far as the spare room of the log's reserve allows.
+  const uint64_t spared =
+      quorums_.f <= 1
+          ? 0
+          : std::max<uint64_t>(kSparedBytesMin,
+                               config_.snapshot_log_bytes / 4 / config_.nodes);
   for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
     const Seq enough = DeliveredByEnough(origin);
     Seq last = enough;
@@ -54,6 +63,7 @@ void Engine::DropRetained(Effects& effects) {
       const Peer& state = peers_[peer.value()];
       if (state.up()) last = std::min(last, state.watermark(origin));
     }
+    last = StreamOf(origin).Excess(last, spared);
     last = std::max(last, OneWindowBefore(enough, config_));
     MaybeCollect(origin, effects, std::min(last, StreamOf(origin).watermark()));
   }

@@ -41,7 +41,8 @@
 //      some nodes a watermark and others none.
 //   6. When its disk runs out of space, a node keeps none of that half share, and
 //      the last window only for members that are connected. A snapshot would
-//      otherwise free nothing, and use up the reserve.
+//      otherwise free nothing, and use up the reserve. With f >= 2 a small last
+//      window stays for all; dropping a large one has the effect named in rule 5.
 //
 // Why `instances_max` suffices: a node that echoes seq keeps less than a share,
 // that is at most share / k instances below its `low`, with k =
