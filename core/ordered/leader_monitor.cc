@@ -30,6 +30,8 @@ constexpr int kLargeEntriesMax = 4;
 constexpr int kTransferTimeouts = 4;
 // The timeout is shortened to no less than this many usual latencies.
 constexpr int kLatenciesMin = 8;
+// A few small writes are no queue.
+constexpr uint64_t kQueueBytesMin = 4 * 1024;
 
 }  // namespace
 
@@ -305,8 +307,8 @@ void LeaderMonitor::NoteApplied(const Entry& entry, Duration latency) {
   const bool earns_time =
       node_.configuration.members().Serves(entry.instance.origin);
   pace_.NoteApplied(node_.now, entry, latency, Timeout(), earns_time);
-  // If queued writes were broadcast, their copies would make the queue outlast the timeout. One that
-  // is overdue already gets no more time, or it would be broadcast again.
+  // If queued writes were broadcast, their copies would make the queue outlast the timeout. One
+  // that is overdue already gets no more time, or it would be broadcast again.
   const Duration least = node_.config.raft.election_timeout;
   if (!earns_time || !node_.proposals.IsWaiting() ||
       node_.now >= OwnPendingSince() + Timeout() / 2)
@@ -314,6 +316,7 @@ void LeaderMonitor::NoteApplied(const Entry& entry, Duration latency) {
   if (queue_.since != node_.proposals.waiting_since())
     queue_ = {.since = node_.proposals.waiting_since()};
   queue_.bytes += entry.payload.size();
+  if (queue_.bytes < kQueueBytesMin) return;
   queue_.excused_until =
       std::min(node_.now, queue_.since + QueueTime(queue_.bytes, least));
 }

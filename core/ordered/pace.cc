@@ -16,7 +16,7 @@ constexpr Duration kEasedAfter = 120;
 // The leader sends each byte to several nodes.
 Duration TimeToReplicate(uint64_t bytes) { return 4 * Way::TimeFor(bytes); }
 
-// How long a write may wait behind so many bytes. Both rates are fixed, so no leader can lower them.
+// How long a write may wait behind so many bytes. No leader can lower these fixed rates.
 Duration TimeFor(uint64_t bytes, Duration patience) {
   return std::max(TimeToReplicate(bytes), QueueTime(bytes, patience));
 }

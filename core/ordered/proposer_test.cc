@@ -185,8 +185,8 @@ TEST_F(CongestionTest, ABroadcastIsNotRepeatedWithinATimeout) {
 
 class QueueTest : public CongestionTest {
  protected:
-  // Proposes a write, ahead of which another node's entries commit at that rate for so long. Returns
-  // the time until the write is broadcast.
+  // Proposes a write, ahead of which another node's entries commit at that rate for so long.
+  // Returns the time until the write is broadcast.
   Duration TimeUntilBroadcast(size_t bytes_per_timeout, Duration time) {
     constexpr int kSteps = 20;
     const Entry other{0,
