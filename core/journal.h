@@ -61,7 +61,6 @@ class Journal {
   bool IsBackedUp() const { return refused_bytes_ > kSmallBurstBytes; }
   // See Replicator::NoteDiskRoom. It counts down from there.
   void set_room_bytes(uint64_t bytes) { room_bytes_ = bytes; }
-  uint64_t RoomBytes() const { return std::max(kSmallBurstBytes, room_bytes_); }
   // The most to append at once while catching up. A refused burst blocks the log until all of it
   // fits, which it may never do if it exceeds the room.
   uint64_t BurstBytesMax() const {

@@ -581,8 +581,7 @@ void Engine::CatchUp(Effects& effects) {
     node_.Send(node_.others(), Get(), effects);
     if (node_.AwaitsCheckpoint()) return;
     readmission_.NoteLacksState(effects);
-  } else if (attestations_.IsCorrectVoterAhead() ||
-             fetcher_.DraftExceedsDisk()) {
+  } else if (attestations_.IsCorrectVoterAhead()) {
     node_.Send(node_.others(), kWhichCheckpoints, effects);
   }
   fetcher_.AskForCertificates(effects);

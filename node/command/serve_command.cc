@@ -217,9 +217,9 @@ int Serve(std::function<Message(NodeId to, const Message&)> lie,
   std::unique_ptr<Node> node;
   absl::Status ended;
   for (std::optional next = std::move(options); next.has_value();
-       next = node->OptionsForNextEpoch()) {
+       next = node->OptionsForSuccessor()) {
     ClientListeners listeners =
-        node == nullptr ? ClientListeners() : node->ListenersForNextEpoch();
+        node == nullptr ? ClientListeners() : node->ListenersForSuccessor();
     node.reset();  // It holds the peer port and the lock.
     absl::StatusOr<std::unique_ptr<Node>> created =
         Node::Create(*next, std::move(listeners));

@@ -175,7 +175,10 @@ void Driver::CarryOut() {
   if (InstanceTimes::HasNews(effects_)) {
     stats_.instances.Note(effects_, clock_().monotonic);
   }
-  for (const Record& record : effects_.persist) log_->Add(record);
+  for (const Record& record : effects_.persist) {
+    log_->Add(record);
+    unwritten_bytes_ += record.payload.size();
+  }
   stats_.records += effects_.persist.size();
   if (effects_.persist.size() > effects_.patient ||
       !effects_.send_after_persist.empty()) {
@@ -274,6 +277,8 @@ void Driver::Persist() {
   const Token first = log_->first_pending();
   const Time began = clock_().monotonic;
   const absl::Status status = log_->Write(RoomForSnapshots());
+  if (first != Token(0)) refused_bytes_ = status.ok() ? 0 : unwritten_bytes_;
+  unwritten_bytes_ = 0;
   if (absl::IsResourceExhausted(status)) {
     if (first != Token(0)) Refuse(first, std::string(status.message()));
     return;

@@ -131,6 +131,8 @@ class Driver {
   uint64_t BytesSinceSnapshot() const {
     return log_->position() - snapshot_position_;
   }
+  // Of the records that wait for a full disk.
+  uint64_t refused_bytes() const { return refused_bytes_; }
   // What a snapshot of the store would take now.
   uint64_t SnapshotBytes() const;
   // While the cluster can do without this node, only a snapshot that fits gets the reserve. One
@@ -234,6 +236,8 @@ class Driver {
   // When the mark is synced, if nothing else is before.
   Time mark_due_ = kNever;
   bool disk_full_ = false;
+  uint64_t unwritten_bytes_ = 0;
+  uint64_t refused_bytes_ = 0;
   bool is_dispensable_ = false;
   bool is_amid_snapshot_ = false;  // A part of the store has been written.
   // The last record when Mend was called, until that has been done.

@@ -96,13 +96,15 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Create(const NodeOptions& options,
     std::unique_ptr<Node> node(new Node(options, *std::move(loop)));
     const absl::Status started = node->Start(std::exchange(inherited, {}));
     if (started.ok()) return node;
-    // Between two epochs, nobody may be there to start it again once the disk has space.
+    // Nobody may be there to start a successor again once the disk has space.
     if (!options.first_start.has_value() ||
         !(absl::IsResourceExhausted(started) || absl::IsUnavailable(started)))
       return started;
-    const std::string why = absl::StrCat(
-        "this node cannot enter the next epoch, and keeps trying: ",
-        started.message());
+    const std::string why =
+        absl::StrCat("this node cannot ",
+                     options.may_reopen_at == Time() ? "enter the next epoch"
+                                                     : "reopen its log",
+                     ", and keeps trying: ", started.message());
     if (std::exchange(logged, started) != started)
       node->narrator_.Error("members", why);
     node.reset();  // Its ports close, so that clients use other nodes.
@@ -354,6 +356,17 @@ absl::Status Node::Run() {
                                  "write was not applied; use another node"));
       return members_.status();
     }
+    if (status.ok() && MustReopenLog()) {
+      reopens_log_ = true;
+      narrator_.Info(
+          "disk",
+          "the other nodes hold less data by now, so this node drops the "
+          "writes that its disk has refused, and restarts from its log");
+      Abandon(
+          absl::UnavailableError("this node's disk is full, so the write was "
+                                 "not applied; use another node"));
+      return status;
+    }
     if (epochs != nullptr && status.ok() &&
         !request_gate_.drains_since().has_value())
       epochs->Turn(loop_->now(), *manager_);
@@ -386,21 +399,30 @@ absl::Status Node::Run() {
   return absl::OkStatus();
 }
 
-std::optional<NodeOptions> Node::OptionsForNextEpoch() const {
-  if (members_.epochs() == nullptr || !members_.epochs()->HasEnded())
-    return std::nullopt;
+bool Node::MustReopenLog() const {
+  return local_.reclaimer().WantsReopening() &&
+         loop_->now() >= options_.may_reopen_at &&
+         !request_gate_.drains_since().has_value();
+}
+
+std::optional<NodeOptions> Node::OptionsForSuccessor() const {
   NodeOptions next = options_;
+  if (reopens_log_) {
+    next.may_reopen_at = loop_->now() + 600 * kSecond;
+  } else if (members_.epochs() == nullptr || !members_.epochs()->HasEnded()) {
+    return std::nullopt;
+  }
   next.keys = members_.keys();
   next.config = initial_config_;
   next.first_start = reporter_.first_start();
   for (Member& member : *next.config.mutable_members()) {
-    if (member.id() == config_.node_id())
+    if (member.id() == config_.node_id() && next.keys != nullptr)
       member.set_public_key(ToString(next.keys->key().public_key()));
   }
   return next;
 }
 
-ClientListeners Node::ListenersForNextEpoch() const {
+ClientListeners Node::ListenersForSuccessor() const {
   return {Duplicate(redis_listener_),
           http_ == nullptr ? UniqueFd() : Duplicate(http_->listener())};
 }

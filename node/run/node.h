@@ -83,14 +83,17 @@ class Node : private PeerObserver, private DriverHost {
   // log can no longer be written: the process must end. Aborted: it holds something else than
   // most others, and is to start again without its log.
   absl::Status Run();
-  // Set if Run has returned because the epoch has ended. Another Node must then take over. These
-  // include what was reloaded, and nothing else that has changed in the files.
-  std::optional<NodeOptions> OptionsForNextEpoch() const;
+  // Set if Run has returned because the epoch has ended, or to reopen the log. Another Node must
+  // then take over. These include what was reloaded, and nothing else that has changed in the
+  // files.
+  std::optional<NodeOptions> OptionsForSuccessor() const;
   // Requires those options. Copies of its sockets, for that Node.
-  ClientListeners ListenersForNextEpoch() const;
+  ClientListeners ListenersForSuccessor() const;
 
  private:
   Node(NodeOptions options, std::unique_ptr<EventLoop> loop);
+
+  bool MustReopenLog() const;
 
   absl::Status Start(ClientListeners inherited);
   // A turn of the loop until it is done, on another thread.
@@ -198,6 +201,7 @@ class Node : private PeerObserver, private DriverHost {
   uint64_t corrected_ = 0;  // Keys, as it was told.
   TimerId certificate_timer_;
   std::unique_ptr<CertificateWatch> certificate_watch_;
+  bool reopens_log_ = false;
 };
 
 }  // namespace distdb

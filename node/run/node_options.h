@@ -50,8 +50,10 @@ struct NodeOptions {
   // If signals have changed them: the users in place of those of `config`, and the debug log.
   std::optional<Users> users;
   std::optional<bool> debug;
-  // When the process's first Node started, if this one continues it in a later epoch.
+  // When the process's first Node started, if this one continues it.
   std::optional<Time> first_start;
+  // An earlier Node has reopened the log, so doing that again before this time would not help.
+  Time may_reopen_at;
 };
 
 }  // namespace distdb

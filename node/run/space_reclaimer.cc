@@ -20,6 +20,7 @@ constexpr Duration kSnapshotPauseMax = 600 * kSecond;
 constexpr int kSecondsBeforeEviction = 3;
 // The peers need some time for the snapshot that they will send.
 constexpr int kSecondsBeforeOverdraft = 10;
+constexpr int kSecondsBeforeReopening = 15;
 constexpr int kSecondsBeforeAbandoning = 30;
 constexpr Duration kReportLifetime = 3 * kSecond;
 
@@ -117,8 +118,7 @@ void SpaceReclaimer::ShedForFullPeers() {
   // A peer that lies about its data gets no snapshot unless this node's data has shrunk.
   const uint64_t stuck_bytes =
       std::min(std::exchange(full_peers_bytes_, 0), peak_since_shedding_);
-  if (DataBytes() >= ClearlyLessThan(stuck_bytes) ||
-      driver_.log().HasManyValues() || !driver_.HasLogOrder())
+  if (DataBytes() >= ClearlyLessThan(stuck_bytes) || !driver_.HasLogOrder())
     return;
   peak_since_shedding_ = DataBytes();
   // In mode ordered, a peer counts as lagging only once there is a checkpoint ahead of it.
@@ -183,8 +183,16 @@ void SpaceReclaimer::RequestSnapshot(Time now, uint64_t snapshot_bytes) {
   shedding_snapshots_ = std::max(shedding_snapshots_ - 1, 0);
 }
 
+bool SpaceReclaimer::WantsReopening() const {
+  return stuck_seconds_ >= kSecondsBeforeReopening;
+}
+
 uint64_t SpaceReclaimer::DataBytes() const {
-  return driver_.log().values().usage().live_bytes + driver_.SnapshotBytes();
+  // One large write may be refused although a part of it would fit.
+  const uint64_t fitting =
+      std::min(driver_.refused_bytes(), disk_.free_bytes().value_or(0));
+  return driver_.log().values().usage().live_bytes + driver_.SnapshotBytes() +
+         fitting;
 }
 
 std::optional<uint64_t> SpaceReclaimer::IntactDataBytes() const {

@@ -7,8 +7,10 @@
 // quorum of other voters is ahead of it, is healthy, and holds clearly less data, it *evicts* old
 // segments of values. It keeps its votes and log entries, and fetches again what is still in use.
 // Without such segments, or in raft with fewer such voters, it takes their smaller snapshot into
-// its reserve. They send one because they *shed* the entries that it lacks. If that does not fit
-// either, and all other voters are such, it recovers as after a lost disk.
+// its reserve. They send one because they *shed* the entries that it lacks. A refused write blocks
+// the log until all of it fits, so a node that is still stuck *reopens* its log, which drops that
+// write. If that does not help either, and all other voters are such, it recovers as after a lost
+// disk.
 //
 // Not thread-safe.
 
@@ -40,6 +42,7 @@ class SpaceReclaimer {
   // The peer may no longer need an older snapshot.
   void OnPeerUp() { pause_ = std::min(pause_, kSecond); }
   void Hear(Time now, NodeId peer, const Vitals& vitals);
+  bool WantsReopening() const;
   // For Vitals::data_bytes.
   std::optional<uint64_t> IntactDataBytes() const;
 

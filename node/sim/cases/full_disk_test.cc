@@ -275,13 +275,15 @@ INSTANTIATE_TEST_SUITE_P(
                                          Gap::kCompacted)));
 
 TEST(FullDiskTest, WhatIsKeptForADeadNodeGivesWayToDeletes) {
-  for (const ReplicationMode mode : {BRACHA, BROADCAST}) {
-    TestCluster cluster(4, "segment_bytes: 65536 snapshot_log_bytes: 262144",
-                        mode);
+  for (const auto& [mode, nodes] :
+       {std::pair(BRACHA, 4), {BRACHA, 7}, {BROADCAST, 4}}) {
+    TestCluster cluster(
+        nodes, "segment_bytes: 65536 snapshot_log_bytes: 262144", mode);
     ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "a").ok(); }));
     cluster.Kill(4);
-    for (int id = 1; id <= 3; ++id)
-      MachineOf(cluster.ConfigFlag(id)).disk.LeaveFree(3 << 20);
+    for (int id = 1; id <= nodes; ++id) {
+      if (id != 4) MachineOf(cluster.ConfigFlag(id)).disk.LeaveFree(3 << 20);
+    }
     const std::string value(10'000, 'v');
     int keys = 0;
     for (int refusals = 0; refusals < 5; ++keys)
