@@ -413,12 +413,8 @@ std::optional<NodeOptions> Node::OptionsForSuccessor() const {
     return std::nullopt;
   }
   next.keys = members_.keys();
-  next.config = initial_config_;
+  next.config = successor_config_;
   next.first_start = reporter_.first_start();
-  for (Member& member : *next.config.mutable_members()) {
-    if (member.id() == config_.node_id() && next.keys != nullptr)
-      member.set_public_key(ToString(next.keys->key().public_key()));
-  }
   return next;
 }
 
@@ -519,8 +515,13 @@ absl::StatusOr<std::string> Node::LoadAgain() {
   absl::StatusOr<NodeOptions::Credentials> now = options_.load_again();
   if (!now.ok()) return now.status();
   if (now->keys != nullptr) {
-    const absl::Status taken = members_.ReloadKeys(std::move(now->keys));
+    const absl::Status taken = members_.ReloadKeys(now->keys);
     if (!taken.ok()) return taken;
+    const std::vector<PublicKey>& pins = now->keys->pins();
+    for (Member& member : *successor_config_.mutable_members()) {
+      if (member.id() <= pins.size())
+        member.set_public_key(ToString(pins[member.id() - 1]));
+    }
     narrator_.Info("keys", "SIGHUP: reloaded the keys for new peer links");
   }
   const absl::StatusOr<ClientTls> tls =

@@ -166,7 +166,8 @@ class Node : private PeerObserver, private DriverHost {
 
   NodeOptions options_;  // Its keys are with members_.
   const NodeConfig& config_ = options_.config;
-  const NodeConfig initial_config_ = config_;  // members_ changes that one.
+  // It has the keys that were reloaded, but not the changes of members_.
+  NodeConfig successor_config_ = config_;
   Narrator narrator_{NodeId(config_.node_id() - 1), options_.log};
   const std::unique_ptr<EventLoop> loop_;
   OwnAddresses own_;
