@@ -59,14 +59,17 @@ void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
   driver_.set_is_dispensable(IsDispensable());
 }
 
+uint64_t SpaceReclaimer::RoomBytes() const {
+  return disk_.free_bytes().value_or(0) + driver_.log().segment_bytes();
+}
+
 void SpaceReclaimer::ReportRoom() {
   if (!driver_.HasLogOrder() ||
       std::exchange(reported_measurement_, disk_.measurements()) ==
           disk_.measurements())
     return;
-  // The current segment is allocated already.
   const uint64_t room =
-      disk_.free_bytes().value_or(INT64_MAX) + driver_.log().segment_bytes();
+      disk_.free_bytes().has_value() ? RoomBytes() : UINT64_MAX;
   driver_.Handle(LoadFailed{.token = LoadFailed::kRoom, .room_bytes = room});
 }
 
@@ -189,8 +192,7 @@ bool SpaceReclaimer::WantsReopening() const {
 
 uint64_t SpaceReclaimer::DataBytes() const {
   // One large write may be refused although a part of it would fit.
-  const uint64_t fitting =
-      std::min(driver_.refused_bytes(), disk_.free_bytes().value_or(0));
+  const uint64_t fitting = std::min(driver_.refused_bytes(), RoomBytes());
   return driver_.log().values().usage().live_bytes + driver_.SnapshotBytes() +
          fitting;
 }
@@ -212,8 +214,8 @@ NodeSet SpaceReclaimer::Sources(Time now) const {
                            replica.store().history() != nullptr;
   const uint64_t own = std::max<uint64_t>(
       DataBytes(), has_run_out ? replica.replicator().SnapshotBytesMax() : 0);
-  const uint64_t room = std::min(
-      own, log.bytes() + log.reserve_bytes() + disk_.free_bytes().value_or(0));
+  const uint64_t room =
+      std::min(own, log.bytes() + log.reserve_bytes() + RoomBytes());
   const uint64_t fitting = ClearlyLessThan(room);
   const uint64_t applied = AppliedIndexOf(replica.Marks());
   return replica.Voters().Where([&](NodeId voter) {

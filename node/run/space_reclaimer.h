@@ -54,6 +54,8 @@ class SpaceReclaimer {
     uint64_t data_bytes = 0;
   };
 
+  // The free space, and the current segment, which is allocated already.
+  uint64_t RoomBytes() const;
   // Passes each new measurement of the free space on to the replica.
   void ReportRoom();
   // This begins before writes are refused, so that dead space alone never causes that.
