@@ -66,7 +66,8 @@ constexpr FlagRow<Flags> kFlags[] = {
     {"exec",
      "COMMAND",
      "simulate your own protocol: each node is a process of this\n"
-     "shell command, and speaks JSON lines (sim/external/README.md)",
+     "shell command, and speaks JSON lines (sim/external/README.md,\n"
+     "installed as /usr/share/doc/distdb/examples/exec.md)",
      &ParseExec,
      {"replay fuzz hashes shrink"}},
     {"inputs", "DIR", "with --exec: write each node's input to a file there",

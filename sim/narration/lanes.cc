@@ -408,9 +408,11 @@ void Lanes::OnStart(Time at, NodeId node, absl::Span<const Record> records) {
     Mark(at, node, "restart", Color::kOdd, with);
   }
   up_.Insert(node);
-  // Nothing repeats for a new process.
-  told_.erase(told_.lower_bound({node, NodeId(0), ""}),
-              told_.lower_bound({node + 1, NodeId(0), ""}));
+  // A new process neither hears nor sends a repetition.
+  std::erase_if(told_, [node](const auto& each) {
+    const auto& [to, from, phrase] = each.first;
+    return to == node || from == node;
+  });
 }
 
 void Lanes::OnCrash(Time at, NodeId node, Token lost_from) {

@@ -54,6 +54,21 @@ TEST(LanesTest, JoinsWhoSaysWithWhoHears) {
 )");
 }
 
+TEST(LanesTest, AMessageIsNotFoldedAcrossARestartOfEitherEnd) {
+  const Declaration declared{.timeout = kSecond};
+  for (const NodeId restarted : {kP0, kP1, kP2}) {
+    Lanes lanes({.nodes = 3, .declared = &declared}, ValueNames());
+    Start(lanes, 3);
+    const Transmission arrival{.fate = Fate::kReceived, .from = kP1, .to = kP0};
+    lanes.OnTransmission(Ms(1), arrival, Echo());
+    lanes.OnCrash(Ms(2), restarted, Token(0));
+    lanes.OnStart(Ms(3), restarted, {});
+    lanes.OnTransmission(Ms(4), arrival, Echo());
+    EXPECT_EQ(lanes.Text().find("folded repetitions") != std::string::npos,
+              restarted == kP2);
+  }
+}
+
 TEST(LanesTest, TheLegendNamesTheKindsThatOccur) {
   Lanes lanes({.nodes = 3, .width = 80}, ValueNames());
   Start(lanes, 3);
