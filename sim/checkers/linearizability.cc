@@ -43,6 +43,12 @@ bool Covers(const List& list, const std::vector<KeyValue>& entries, bool more,
          (!more || (!entries.empty() && key <= entries.back().key));
 }
 
+// It returns no value. FreshReads judges it.
+bool IsBarrier(const Command& command) {
+  const Get* const get = std::get_if<Get>(&command);
+  return get != nullptr && get->keys_only && get->key.empty();
+}
+
 bool FindsNothing(const ClientRequest& request) {
   return request.entries.empty() &&
          (std::holds_alternative<Get>(request.command) ||
@@ -150,7 +156,8 @@ void Linearizability::OnStep(Time at, NodeId node, const Event& event,
   if (!population().honest.Contains(node)) return;
   const bool has_order = property_ == Property::kLinearizability;
   const Request* const request = std::get_if<Request>(&event);
-  if (request != nullptr && !IsStaleRead(request->command)) {
+  if (request != nullptr && !IsStaleRead(request->command) &&
+      !IsBarrier(request->command)) {
     if (has_order) order_.Ask(node, asked_.size(), request->command);
     waiting_[{node, request->request}] = asked_.size();
     asked_.push_back({{.command = request->command, .called = ++moment_},

@@ -466,7 +466,8 @@ std::string TrueReplies::CompareRead(const ReferenceStore& store,
   bool more = false;
   if (const Get* get = std::get_if<Get>(&command)) {
     const std::string* value = store.Find(get->key);
-    if (value != nullptr) entries.push_back({get->key, *value});
+    if (value != nullptr)
+      entries.push_back({get->key, get->ReadsValue() ? *value : ""});
     std::string wrong = CompareKey(
         store.FindKey(get->key), store.ExpiryOf(get->key), store.time(), reply);
     if (!wrong.empty()) return wrong;

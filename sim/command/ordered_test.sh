@@ -34,6 +34,10 @@ echo "== no false alarm: a run ends during a slow checkpoint, and a sort waits f
 "$sim" replay --mode=ordered --etcd --seed=60532157 | tail -1
 "$sim" replay --mode=ordered --changes --etcd --seed=60536135 | tail -1
 
+echo "== no false alarm: a barrier finds the empty key, and a hash reads a large revision"
+"$sim" replay --mode=ordered --etcd --seed=62838100 | tail -1
+"$sim" replay --mode=raft --etcd --seed=62834937 | tail -1
+
 echo "== no false alarm: the checkers know who owns a restored lease"
 "$sim" replay --mode=ordered --changes --tamper --seed=24011054 | tail -1
 

@@ -147,9 +147,8 @@ class Requester : public Connected {
       const bool is_arriving = now() < stream_->busy_until + 100 * kMillisecond;
       // So may a hash that reads each of many cold values once.
       const bool is_reading =
-          stream_->cold_reads * kMillisecond > call_.timeout / 2 &&
-          cluster_.endpoints.contains(call_.node) &&
-          std::cmp_less_equal(stream_->cold_reads, endpoint().revision());
+          now() < stream_->cold_read_at + 100 * kMillisecond &&
+          std::cmp_less_equal(stream_->cold_reads, stream_->values);
       if (!is_reading && cluster_.running_since[call_.node] <= call_.sent_at &&
           !endpoint().IsOverloaded() && !endpoint().AwaitsRepair() &&
           !is_arriving &&

@@ -174,7 +174,12 @@ bool EtcdEndpoint::Prefetch(service::StreamId id,
   if (found == streams_.end() || std::ranges::none_of(values, is_cold))
     return false;
   fetches_.emplace(Now() + kMillisecond, id);
-  ++found->second->cold_reads;
+  found->second->cold_read_at = Now();
+  if (found->second->cold_reads++ == 0) {
+    const Store& store = replica_.store();
+    found->second->values =
+        store.live_keys() + store.history()->end() - store.history()->first();
+  }
   return true;
 }
 

@@ -30,6 +30,9 @@ struct EtcdStream {
   std::vector<etcd::RangeAnswer> ranges;
   Time busy_until;
   int64_t cold_reads = 0;  // Each takes a millisecond.
+  Time cold_read_at;
+  // The most values that the store may have had at the first of those.
+  uint64_t values = 0;
   // The events of an incomplete response. Fragments are joined, too, as by etcd's client.
   std::vector<service::WatchEvent> held;
   Duration part_time = kMillisecond;  // What the client takes to read one.
