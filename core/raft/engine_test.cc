@@ -145,6 +145,25 @@ TEST_P(RaftEngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
   EXPECT_GT(sent, 1);
 }
 
+TEST_P(RaftEngineTest, ALostProposalIsRetriedThoughTheLeadersLinkStaysBusy) {
+  Cluster cluster = MakeCluster(3);
+  cluster.Put(0, "name", "alice");
+  cluster.Run();
+  const int leader = LeaderOf(cluster);
+  const int follower = (leader + 1) % 3;
+  int proposals = 0;
+  cluster.DropWhere([&](const testing::InFlight& message) {
+    return message.message.kind == MessageKind::kPropose && ++proposals == 1;
+  });
+  cluster.Step(follower, Transit{.peer = NodeId(leader), .from_peer = true});
+  cluster.Put(follower, "name", "bob");
+  cluster.Run(3 * kSecond);
+  EXPECT_EQ(proposals, 1) << "its own entry may be what is in transit";
+  cluster.Put(leader, "other", "1");
+  cluster.Run(100 * kMillisecond);
+  EXPECT_EQ(proposals, 2);
+}
+
 // Of the entries for one node that is far behind, each seventh is lost.
 TEST_P(RaftEngineTest, AGapDoesNotCostAllThatANodeLacks) {
   Cluster cluster = MakeCluster(3);

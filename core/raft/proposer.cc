@@ -53,7 +53,11 @@ Time Proposer::NextDeadline() const {
     // A large proposal may be in transit, or on its way back as an entry.
     const Way& way = node_.links.WayTo(*leader);
     if (way.sends()) return kNever;
-    if (way.brings()) wait = std::max(wait, node_.TransferTimeout());
+    // Under load something always is, so other entries that still arrive end that wait.
+    const bool is_overtaken =
+        append_at_ >= queue_.sent_at() + node_.config.raft.election_timeout;
+    if (way.brings() && !is_overtaken)
+      wait = std::max(wait, node_.TransferTimeout());
   }
   return queue_.sent_at() + wait;
 }

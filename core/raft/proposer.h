@@ -40,6 +40,8 @@ class Proposer {
   void NoteTime(WallTime time) { time_ = time; }
   InstanceId Propose(const Payload& payload, Effects& effects);
   void HandleProposal(NodeId from, const Message& message, Effects& effects);
+  // The leader has sent an entry.
+  void NoteAppend() { append_at_ = node_.now; }
   void Tick(Effects& effects);
   // Sends all that the leader may lack.
   void Retry(Effects& effects);
@@ -48,7 +50,7 @@ class Proposer {
   // The leader has found that this disk is an old copy.
   void RequestReadmission(Effects& effects);
 
-  void Fields(auto& archive) { archive(time_); }
+  void Fields(auto& archive) { archive(time_, append_at_); }
 
  private:
   Payload Opening() const;
@@ -63,6 +65,7 @@ class Proposer {
   Replication& replication_;
   Reconfiguration& reconfiguration_;
   WallTime time_;
+  Time append_at_;
 };
 
 }  // namespace distdb::raft
