@@ -25,8 +25,11 @@ bool SnapshotReceiver::HandlePart(NodeId from, const Message& message,
                                   Effects& effects) {
   // A full disk needs its room for a local snapshot, which frees space. Without
   // an answer, the leader moves on to other nodes that wait.
-  if (!writer_.Admission().ok()) return false;
   const auto part = ReadNumbers<Part>(message.digest);
+  if (!writer_.Admission().ok()) {
+    declined_index_ = part.index;
+    return false;
+  }
   const Seq number = message.instance.seq;
   const auto acknowledge = [&](uint64_t parts) {
     effects.send.push_back({NodeSet::Of(from), Tell(Taken{node_.term(), parts},

@@ -41,6 +41,8 @@ class SnapshotReceiver {
       : node_(node), writer_(*writer), values_(*values) {}
 
   bool IsActive() const { return is_active_; }
+  // The leader has offered a snapshot that is still needed, while the disk was full.
+  bool IsExpected() const { return declined_index_ > node_.log.last_index(); }
   bool IsWriting() const { return is_writing_; }
   bool LacksValues() const { return lacks_values_; }
   // The snapshot is about to replace the log, and cannot be aborted any more.
@@ -63,7 +65,7 @@ class SnapshotReceiver {
 
   void Fields(auto& archive) {
     archive(is_active_, is_writing_, lacks_values_, sender_, number_, received_,
-            out_of_order_, progress_at_);
+            out_of_order_, progress_at_, declined_index_);
   }
 
  private:
@@ -82,6 +84,7 @@ class SnapshotReceiver {
   Received received_;
   std::map<uint64_t, Payload> out_of_order_;
   Time progress_at_;
+  Index declined_index_ = 0;
 };
 
 }  // namespace distdb::raft

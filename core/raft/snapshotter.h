@@ -45,6 +45,8 @@ class Snapshotter {
   SnapshotPoint Point() const;
 
   void MaybeStart(Effects& effects) {
+    // It would take the room that the leader's snapshot needs.
+    if (receiver_.IsExpected() && !writer_.IsMakingRoom()) return;
     if (writer_.IsDue() && !receiver_.IsActive()) StartLocal(effects);
   }
   // Takes a snapshot soon, however little the log has grown.
