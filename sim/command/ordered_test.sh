@@ -38,6 +38,9 @@ echo "== no false alarm: a barrier finds the empty key, and a hash reads a large
 "$sim" replay --mode=ordered --etcd --seed=62838100 | tail -1
 "$sim" replay --mode=raft --etcd --seed=62834937 | tail -1
 
+echo "== no false alarm: before entry format 4, a leader orders an old request for readmission"
+"$sim" replay --mode=ordered --seed=62848703 | tail -1
+
 echo "== no false alarm: the checkers know who owns a restored lease"
 "$sim" replay --mode=ordered --changes --tamper --seed=24011054 | tail -1
 

@@ -124,9 +124,13 @@ void PeerBudgets::OnState(Time at, NodeId node, const Event& event,
       effects.restored.has_value())
     process = Process();
   const ordered::Inspector engine(replica.replicator());
+  // Before entry format 4 a readmission voids no other request. So a leader also retries one that
+  // it has watched as a follower, and that the other voters are timing.
+  const bool may_be_stale = replica.EntryFormat() < kEntryFormat4 &&
+                            std::holds_alternative<Tick>(event);
   for (const std::string& excess :
        {process.CheckTimeout(engine),
-        process.CheckReadmissions(at, effects, engine),
+        may_be_stale ? "" : process.CheckReadmissions(at, effects, engine),
         process.CheckWaste(effects, replica),
         process.CheckRetention(event, effects, replica)}) {
     if (excess.empty()) continue;
