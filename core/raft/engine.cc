@@ -189,7 +189,7 @@ void Engine::HandleAppend(NodeId from, const Message& message,
   const auto append = ReadNumbers<Append>(message.digest);
   if (!HearLeader(from, append.term, effects) || append.index == 0) return;
   if (receiver_.IsInstalling()) return;
-  proposer_.NoteAppend();
+  proposer_.NoteAppend(message.payload.size());
   if (follower_.HandleAppend(from, message, effects)) {
     LearnCommit(append.commit, effects);
   }

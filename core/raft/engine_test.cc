@@ -159,7 +159,7 @@ TEST_P(RaftEngineTest, ALostProposalIsRetriedThoughTheLeadersLinkStaysBusy) {
   cluster.Put(follower, "name", "bob");
   cluster.Run(3 * kSecond);
   EXPECT_EQ(proposals, 1) << "its own entry may be what is in transit";
-  cluster.Put(leader, "other", "1");
+  cluster.Put(leader, "other", std::string(10'000, 'v'));
   cluster.Run(100 * kMillisecond);
   EXPECT_EQ(proposals, 2);
 }

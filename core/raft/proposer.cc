@@ -53,13 +53,20 @@ Time Proposer::NextDeadline() const {
     // A large proposal may be in transit, or on its way back as an entry.
     const Way& way = node_.links.WayTo(*leader);
     if (way.sends()) return kNever;
-    // Under load something always is, so other entries that still arrive end that wait.
-    const bool is_overtaken =
-        append_at_ >= queue_.sent_at() + node_.config.raft.election_timeout;
-    if (way.brings() && !is_overtaken)
+    // Under load something always is, so a retry that adds little to that traffic does not wait.
+    constexpr uint64_t kTrafficPerRetry = 10;
+    const bool is_cheap = counted_since_ == queue_.sent_at() &&
+                          appended_bytes_ >= kTrafficPerRetry * queue_.bytes();
+    if (way.brings() && !is_cheap)
       wait = std::max(wait, node_.TransferTimeout());
   }
   return queue_.sent_at() + wait;
+}
+
+void Proposer::NoteAppend(size_t bytes) {
+  if (std::exchange(counted_since_, queue_.sent_at()) != queue_.sent_at())
+    appended_bytes_ = 0;
+  appended_bytes_ += bytes;
 }
 
 void Proposer::Tick(Effects& effects) {

@@ -40,8 +40,8 @@ class Proposer {
   void NoteTime(WallTime time) { time_ = time; }
   InstanceId Propose(const Payload& payload, Effects& effects);
   void HandleProposal(NodeId from, const Message& message, Effects& effects);
-  // The leader has sent an entry.
-  void NoteAppend() { append_at_ = node_.now; }
+  // The leader has sent an entry of this size.
+  void NoteAppend(size_t bytes);
   void Tick(Effects& effects);
   // Sends all that the leader may lack.
   void Retry(Effects& effects);
@@ -50,7 +50,9 @@ class Proposer {
   // The leader has found that this disk is an old copy.
   void RequestReadmission(Effects& effects);
 
-  void Fields(auto& archive) { archive(time_, append_at_); }
+  void Fields(auto& archive) {
+    archive(time_, counted_since_, appended_bytes_);
+  }
 
  private:
   Payload Opening() const;
@@ -65,7 +67,9 @@ class Proposer {
   Replication& replication_;
   Reconfiguration& reconfiguration_;
   WallTime time_;
-  Time append_at_;
+  // The entries that have arrived since the proposals were last sent.
+  Time counted_since_;
+  uint64_t appended_bytes_ = 0;
 };
 
 }  // namespace distdb::raft
