@@ -1,5 +1,6 @@
 #include "net/acceptor.h"
 
+#include <cstddef>
 #include <memory>
 #include <utility>
 
@@ -59,6 +60,10 @@ void Acceptor::Pause() {
 void Acceptor::SetFull(bool full) {
   is_full_ = full;
   Update();
+}
+
+size_t Acceptor::Queued() const {
+  return is_full_ ? QueuedConnections(listener_) : 0;
 }
 
 void Acceptor::Update() {

@@ -7,6 +7,7 @@
 #ifndef DISTDB_NET_ACCEPTOR_H_
 #define DISTDB_NET_ACCEPTOR_H_
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -32,6 +33,8 @@ class Acceptor : public FdHandler {
 
   // While it is full, connections wait to be taken.
   void SetFull(bool full);
+  // How many wait for that reason.
+  size_t Queued() const;
 
   void OnReady(Interest ready) override;
   bool ServesClients() const override { return serves_clients_; }

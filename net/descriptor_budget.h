@@ -35,6 +35,7 @@ class DescriptorBudget {
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
 
+    size_t count() const { return count_; }
     void ShrinkTo(size_t count);
     // False: `use` has no room, and the share stays as it is.
     bool TryMoveTo(DescriptorUse use);

@@ -5,12 +5,14 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
+#include <limits>
 #include <memory>
 #include <string>
 #include <utility>
@@ -217,11 +219,22 @@ absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket) {
   return EndpointBy(getsockname, socket);
 }
 
-bool HasSentWithin(int socket, Duration time) {
+Duration TimeSinceLastSend(int socket) {
   tcp_info info{};
   socklen_t size = sizeof(info);
-  return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
-         Duration{info.tcpi_last_data_sent} * kMillisecond < time;
+  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
+    return std::numeric_limits<Duration>::max();
+  return Duration{info.tcpi_last_data_sent} * kMillisecond;
+}
+
+size_t QueuedConnections(const UniqueFd& listener) {
+  tcp_info info{};
+  socklen_t size = sizeof(info);
+  // For a listener, Linux reports the length of its accept queue in this field.
+  if (getsockopt(listener.get(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0)
+    return info.tcpi_unacked;
+  pollfd state{.fd = listener.get(), .events = POLLIN, .revents = 0};
+  return poll(&state, 1, 0) == 1 ? 1 : 0;
 }
 
 PendingInput PeekInput(int socket) {

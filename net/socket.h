@@ -66,9 +66,12 @@ inline std::string PeerHost(const UniqueFd& socket) {
 // This end.
 absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket);
 
-// Whether TCP has sent data within that time. A socket buffers megabytes, so a slow reader may take
-// data steadily while no write succeeds.
-bool HasSentWithin(int socket, Duration time);
+// Since TCP last sent data; the longest Duration if that is unknown. A socket buffers megabytes, so
+// a slow reader may take data steadily while no write succeeds.
+Duration TimeSinceLastSend(int socket);
+
+// How many connections wait to be accepted.
+size_t QueuedConnections(const UniqueFd& listener);
 
 // A client that closes its side sooner after a request has not timed out. It has nothing more to
 // send, and still wants its writes.

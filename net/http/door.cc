@@ -66,8 +66,8 @@ class HttpDoor::Guest final : private FdHandler {
     return stream_ == nullptr && loop_.now() >= came_at_ + kFullPatience &&
            !Has(socket_, POLLIN);
   }
-  bool IsReading(Duration within) const {
-    return HasSentWithin(outside().get(), within);
+  Duration TimeSinceLastSend() const {
+    return distdb::TimeSinceLastSend(outside().get());
   }
   // Whether the client has been sent all that is there for him.
   bool IsIdle() const {
@@ -142,9 +142,9 @@ void HttpDoor::Guest::LookAgainLater(Duration after) {
       loop_.AddTimer(loop_.now() + after, [this, taken = taken_bytes_] {
         const bool goes_on =
             inside_.is_open() &&
-            (taken_bytes_ > taken || IsReading(door_.patience_) ||
+            (taken_bytes_ > taken || TimeSinceLastSend() < door_.patience_ ||
              !Has(inside_, POLLHUP) || !door_.IsCrowded());
-        if (!goes_on) return door_.Leave(id_);
+        if (!goes_on) return door_.Drop(id_);
         LookAgainLater(door_.patience_);
       });
 }
@@ -156,7 +156,7 @@ void HttpDoor::Guest::Go() {
            : stream_ != nullptr ? ShakeHands()
                                 : Look();
   }
-  if (next == Next::kEnd) door_.Leave(id_);
+  if (next == Next::kEnd) door_.Drop(id_);
 }
 
 Next HttpDoor::Guest::HandOver(Connection connection) {
@@ -331,7 +331,7 @@ void HttpDoor::Take(UniqueFd connection) {
   guest.Go();
 }
 
-void HttpDoor::Leave(uint64_t guest) { guests_.erase(guest); }
+void HttpDoor::Drop(uint64_t guest) { guests_.erase(guest); }
 
 bool HttpDoor::MayShakeHands() {
   if (turn_ != loop_.now()) {
@@ -341,9 +341,9 @@ bool HttpDoor::MayShakeHands() {
   return ++handshake_steps_ <= kHandshakeStepsPerTurn;
 }
 
-bool HttpDoor::IsReading(uint64_t guest, Duration within) const {
+Duration HttpDoor::TimeSinceLastSend(uint64_t guest) const {
   const auto found = guests_.find(guest);
-  return found != guests_.end() && found->second->IsReading(within);
+  return found == guests_.end() ? 0 : found->second->TimeSinceLastSend();
 }
 
 bool HttpDoor::IsIdle() const {
@@ -353,11 +353,11 @@ bool HttpDoor::IsIdle() const {
 
 void HttpDoor::Update() {
   const bool is_full =
-      !budget_.Admits(DescriptorUse::kShortHttp, DescriptorsPerClient());
+      budget_.Available(DescriptorUse::kShortHttp) < DescriptorsPerClient();
   if (is_full)
     log_(
         "too many HTTP connections and TLS handshakes; new connections are "
-        "queued");
+        "queued: raise this node's limit of open files");
   acceptor_->SetFull(is_full);
   if (is_full && drop_timer_ == TimerId())
     drop_timer_ =

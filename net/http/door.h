@@ -75,8 +75,14 @@ class HttpDoor {
            std::max(budget_.ReserveOf(DescriptorUse::kShortHttp) / 2,
                     DescriptorsPerClient());
   }
-  // HasSentWithin, for the TCP socket of Connection::guest.
-  bool IsReading(uint64_t guest, Duration within) const;
+  // The descriptors that the connections in the accept queue lack.
+  size_t AwaitedDescriptors() const {
+    return acceptor_->Queued() * DescriptorsPerClient();
+  }
+  // TimeSinceLastSend, for the TCP socket of Connection::guest; 0 if that is closed.
+  Duration TimeSinceLastSend(uint64_t guest) const;
+  // Closes that socket, without sending what the door still holds for it.
+  void Drop(uint64_t guest);
   // Whether all that was said inside has left.
   bool IsIdle() const;
 
@@ -87,7 +93,6 @@ class HttpDoor {
            HandOn hand_on, Duration patience);
 
   void Take(UniqueFd connection);
-  void Leave(uint64_t guest);
   bool MayShakeHands();
   // The most that a new connection may need.
   size_t DescriptorsPerClient() const {

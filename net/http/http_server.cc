@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
@@ -127,6 +128,9 @@ class Server final : public HttpServer, private FdHandler {
   size_t UnsentBytes() const override;
   size_t ResetStalled(size_t bytes, Duration timeout) override;
   void CloseStalled(DescriptorUse use, size_t count, Duration timeout) override;
+  size_t AwaitedDescriptors() const override {
+    return door_->AwaitedDescriptors();
+  }
   void Flush() override {
     if (std::exchange(has_resumed_, false)) Run();
   }
@@ -165,9 +169,9 @@ class Server final : public HttpServer, private FdHandler {
   // The library does not watch a suspended connection.
   void WatchForHangUp(Exchange& exchange);
   void Resume(Exchange& exchange);
-  // Closes the connection, and returns true, if its client has left a stream or a large answer
-  // unread for `timeout`.
-  bool CloseIfStalled(Exchange& exchange, Duration timeout);
+  // For how long its client has left a stream or a large answer unread.
+  std::optional<Duration> StallTime(const Exchange& exchange) const;
+  void Close(Exchange& exchange);
 
   EventLoop& loop_;
   const Handler handler_;
@@ -571,19 +575,25 @@ size_t Server::UnsentBytes() const {
   return bytes;
 }
 
-bool Server::CloseIfStalled(Exchange& exchange, Duration timeout) {
-  if (exchange.stream != nullptr
-          ? !exchange.stream->IsStalled(timeout)
-          : exchange.may_pause_since > loop_.now() - timeout)
-    return false;
-  const int socket = SocketOf(exchange.connection);
+std::optional<Duration> Server::StallTime(const Exchange& exchange) const {
+  const Time since = exchange.stream != nullptr
+                         ? exchange.stream->stalled_since()
+                         : exchange.may_pause_since;
+  if (since == kNever) return std::nullopt;
   const uint64_t guest = clients_.at(exchange.connection).guest;
-  if (guest == 0 ? HasSentWithin(socket, timeout)
-                 : door_->IsReading(guest, timeout))
-    return false;
-  Abort(exchange.id);
-  shutdown(socket, SHUT_RDWR);
-  return true;
+  return std::min(loop_.now() - since,
+                  guest == 0 ? TimeSinceLastSend(SocketOf(exchange.connection))
+                             : door_->TimeSinceLastSend(guest));
+}
+
+void Server::Close(Exchange& exchange) {
+  if (exchange.stream != nullptr) {
+    Abort(exchange.id);
+  } else {
+    exchange.may_pause_since = kNever;
+    shutdown(SocketOf(exchange.connection), SHUT_RDWR);
+  }
+  door_->Drop(clients_.at(exchange.connection).guest);
 }
 
 size_t Server::ResetStalled(size_t bytes, Duration timeout) {
@@ -593,8 +603,9 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
     // A whole answer is not cut off for being slow.
     const Duration least =
         exchange->stream == nullptr ? kPatienceSeconds * kSecond : 0;
-    if (backlog == 0 || !CloseIfStalled(*exchange, std::max(timeout, least)))
+    if (backlog == 0 || StallTime(*exchange) < std::max(timeout, least))
       continue;
+    Close(*exchange);
     log_(
         "a client stopped reading a large response while others were waiting "
         "for memory, so its connection was closed");
@@ -604,11 +615,21 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
 }
 
 void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout) {
+  if (count == 0) return;
+  std::multimap<Duration, Exchange*, std::greater<>> stalled;
   for (const auto& [id, exchange] : exchanges_) {
+    if (exchange->is_long != (use == DescriptorUse::kLongHttp)) continue;
+    if (const auto time = StallTime(*exchange); time >= timeout)
+      stalled.emplace(*time, exchange.get());
+  }
+  for (const auto& [time, exchange] : stalled) {
     if (count == 0) return;
-    if (exchange->is_long == (use == DescriptorUse::kLongHttp) &&
-        CloseIfStalled(*exchange, timeout))
-      --count;
+    log_(
+        "a client stopped reading a response while others were waiting for a "
+        "file descriptor, so its connection was closed");
+    count -=
+        std::min(count, clients_.at(exchange->connection).descriptors->count());
+    Close(*exchange);
   }
 }
 

@@ -163,9 +163,12 @@ class HttpServer : public HttpReplies {
   // Frees that memory: aborts answers whose clients have read nothing for `timeout`, until they add
   // up to `bytes`. Returns what is still missing.
   virtual size_t ResetStalled(size_t bytes, Duration timeout) = 0;
-  // Frees descriptors of kShortHttp or kLongHttp: aborts up to `count` such answers.
+  // Frees `count` descriptors of kShortHttp or kLongHttp, or as many as such answers hold. The
+  // client that has stalled for longest loses its answer first.
   virtual void CloseStalled(DescriptorUse use, size_t count,
                             Duration timeout) = 0;
+  // The descriptors that the connections in the accept queue lack.
+  virtual size_t AwaitedDescriptors() const = 0;
 
   // Lets the answers of this turn leave.
   virtual void Flush() = 0;

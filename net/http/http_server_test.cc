@@ -415,6 +415,55 @@ TEST_P(HttpServerTest, LargeResponsesAreServedUpToTheLastDescriptor) {
   EXPECT_THAT(Hear(queued, "/livez\n"), StartsWith("HTTP/1.1 200"));
 }
 
+TEST_P(HttpServerTest, AFullPortAsksForOneSlotForEachQueuedConnection) {
+  std::vector<std::unique_ptr<Stream>> clients;
+  while (budget_.Available(DescriptorUse::kShortHttp) >=
+         HttpDoor::kTlsDescriptors) {
+    clients.push_back(Say(Post("/range", "{}")));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
+  }
+  EXPECT_EQ(server_->AwaitedDescriptors(), 0u);
+  EXPECT_EQ(budget_.TakeDemandFor(DescriptorUse::kShortHttp), 0u);
+  for (size_t queued = 1; queued <= 20; ++queued) {
+    clients.push_back(Connect(Speech::kClear));
+    ASSERT_TRUE(Turn([&] {
+      return server_->AwaitedDescriptors() ==
+             queued * HttpDoor::kTlsDescriptors;
+    }));
+  }
+}
+
+TEST_P(HttpServerTest, TheLongestStallLosesItsDescriptorsFirstAndAtOnce) {
+  const std::string large(32 * 1024 * 1024, 'x');
+  for (const bool is_stream : {true, false}) {
+    ASSERT_TRUE(Turn([&] { return ended_.size() == posts_.size(); }));
+    posts_.clear();
+    ended_.clear();
+    std::vector<std::unique_ptr<Stream>> clients;
+    while (clients.size() < 2) {
+      clients.push_back(Say(Post("/range", "")));
+      ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
+      is_stream ? server_->Say(posts_.back().first, large)
+                : server_->Answer(posts_.back().first, {.body = large});
+      Hear(clients.back(), "x");
+    }
+    const auto read_first = [&] {
+      for (size_t read = 0; read < large.size() / 4;)
+        read += Hear(clients[0], "x").size();
+    };
+    read_first();
+    read_first();
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, 0);
+    ASSERT_TRUE(Turn([&] { return !ended_.empty(); }));
+    read_first();
+    EXPECT_THAT(ended_, ::testing::ElementsAre(posts_[1].first));
+    EXPECT_EQ(
+        budget_.Available(DescriptorUse::kShortHttp),
+        DescriptorBudget(budget_.total()).Available(DescriptorUse::kShortHttp) -
+            (GetParam() == Speech::kTls ? HttpDoor::kTlsDescriptors : 1));
+  }
+}
+
 TEST_P(HttpServerTest, AResponseThatTheSocketHoldsEndsWithoutAReader) {
   const std::unique_ptr<Stream> client = Say(Post("/range", ""));
   ASSERT_TRUE(Turn([&] { return posts_.size() == 1; }));

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/types.h"
 #include "net/event_loop.h"
 #include "net/http/chunk_queue.h"
 #include "net/unique_fd.h"
@@ -33,10 +34,9 @@ class StreamWriter final : private FdHandler {
   void Say(std::string line);
   void End();
   void Abort() { Finish(false); }
-  // Whether the client has left bytes unread, and taken none, for `timeout`.
-  bool IsStalled(Duration timeout) const {
-    return !is_over_ && !output_.empty() &&
-           loop_.now() >= progress_at_ + timeout;
+  // Since when the client has left bytes unread, and taken none; kNever: it has read all.
+  Time stalled_since() const {
+    return is_over_ || output_.empty() ? kNever : progress_at_;
   }
   size_t unread_bytes() const { return output_.size(); }
 

@@ -397,7 +397,7 @@ void Session::Linger() {
 
 bool Session::IsStalled(Duration timeout) const {
   return stalled_since_ <= loop_->now() - timeout &&
-         !HasSentWithin(stream_->socket().get(), timeout);
+         TimeSinceLastSend(stream_->socket().get()) >= timeout;
 }
 
 bool Session::GiveUpWhenStuck(Time since) {

@@ -38,6 +38,9 @@ namespace {
 constexpr Duration kAwaitInterval = 20 * kMillisecond;
 constexpr Duration kAwaitMax = 5 * kSecond;
 
+// While HTTP/1 ranges hold even the reserve of descriptors, health checks wait in the accept queue.
+constexpr Duration kBlockingStallTime = 2 * kSecond;
+
 // Responses that would otherwise fail may take half of the memory that a node leaves beside
 // memory_max (node/config/memory_limit.h).
 constexpr uint64_t kBufferedPercent = 150;
@@ -151,10 +154,14 @@ void HttpPort::Reclaim() {
       filled_since_ <= loop_.now() - kStallTime ? 0 : kStallTime;
   if (const size_t bytes = BytesToReclaim(); bytes > 0)
     http2.ResetStalled(http_->ResetStalled(bytes, patience), patience);
-  for (const DescriptorUse use :
-       {DescriptorUse::kShortHttp, DescriptorUse::kLongHttp}) {
-    http_->CloseStalled(use, descriptors_.TakeDemandFor(use), kStallTime);
-  }
+  const bool blocks_accepts = !descriptors_.Admits(DescriptorUse::kShortHttp,
+                                                   http_->AwaitedDescriptors());
+  http_->CloseStalled(DescriptorUse::kShortHttp,
+                      descriptors_.TakeDemandFor(DescriptorUse::kShortHttp),
+                      blocks_accepts ? kBlockingStallTime : kStallTime);
+  http_->CloseStalled(DescriptorUse::kLongHttp,
+                      descriptors_.TakeDemandFor(DescriptorUse::kLongHttp),
+                      kStallTime);
   http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2),
                      kStallTime);
 }
