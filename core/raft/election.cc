@@ -326,8 +326,14 @@ bool Election::CheckLeadership() {
   const bool has_quorum = Happens(RareEvent::kLeadOn) ||
                           replication_.HasQuorum(timer_.campaign_timeout());
   if (has_quorum && !IsDiskStuck() && hard_.IsAdmitted()) return true;
+  if (!has_quorum) timer_.NoteLeaderGivenUp();
   StepDown();
   return false;
+}
+
+void Election::NoteLateAnswer(Term term, Effects& effects) {
+  if (term <= node_.term()) timer_.NoteLeaderAlive(term);
+  NoteTerm(term, effects);
 }
 
 }  // namespace distdb::raft

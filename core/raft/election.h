@@ -12,7 +12,9 @@
 //
 // A leader steps down when no majority answers (CheckQuorum), or when its disk is
 // stuck. It stays, up to a limit, while the others commit nothing without it:
-// their disks are no better, and it can still serve reads.
+// their disks are no better, and it can still serve reads. If an answer comes
+// after all, the node's timeout backs off as a follower's does. Otherwise a link
+// that is busy with what each new term resends would depose every leader.
 //
 // In a new cluster no disk is admitted (hard_state.h), so nobody could readmit
 // anybody. A blank node, with neither a term nor entries, admits itself once all
@@ -91,6 +93,8 @@ class Election {
 
   // The leader, before each heartbeat. Returns false if it has stepped down.
   bool CheckLeadership();
+  // A follower has answered in `term`, which this node does not lead, or no longer.
+  void NoteLateAnswer(Term term, Effects& effects);
 
   void Fields(auto& archive) {
     archive(heard_at_, served_at_, is_leader_full_, is_leader_ineffective_,

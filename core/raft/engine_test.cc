@@ -569,6 +569,37 @@ TEST_P(RaftEngineTest, WhoGivesUpItsLeaderTooEarlyWaitsLonger) {
   EXPECT_EQ(asked, 0);
 }
 
+TEST_P(RaftEngineTest, ALeaderWhoseAnswersAreOnlyLateIsKeptInTheEnd) {
+  constexpr Duration kTimeout = 10 * kMillisecond;
+  for (const int nodes : {2, 3, 5}) {
+    Cluster cluster(nodes, [](Config& config) {
+      UseRaft(config);
+      config.raft = {.election_timeout = kTimeout,
+                     .heartbeat_interval = kTimeout / 5};
+    });
+    // Votes are quick, since nobody sends entries during an election.
+    std::vector<testing::InFlight> late;
+    cluster.DropWhere([&](const testing::InFlight& sent) {
+      const bool is_answer = sent.message.kind == MessageKind::kHeard ||
+                             sent.message.kind == MessageKind::kAppended;
+      if (is_answer) late.push_back(sent);
+      return is_answer;
+    });
+    const auto terms_in = [&](int rounds) {
+      const Term before = EngineOf(cluster, 0).term();
+      for (int round = 0; round < rounds; ++round) {
+        cluster.Run(3 * kTimeout);
+        for (const testing::InFlight& sent : std::exchange(late, {}))
+          cluster.Inject(sent.from, sent.to, sent.message);
+      }
+      return EngineOf(cluster, 0).term() - before;
+    };
+    EXPECT_GT(terms_in(50), 1u) << nodes;
+    EXPECT_EQ(terms_in(50), 0u) << nodes;
+    EXPECT_GE(LeaderOf(cluster), 0) << nodes;
+  }
+}
+
 // A follower of node 1, for which the test speaks.
 class RaftLoneEngineTest : public ::testing::Test {
  protected:
