@@ -4,6 +4,7 @@
 #define DISTDB_CORE_READ_TEST_UTIL_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "core/entry_format.h"
 #include "core/read/replica_status.h"
@@ -19,7 +20,9 @@ class FakeStatus : public ReplicaStatus {
   bool HasLog() const override { return has_log_; }
   bool HasGrants() const override { return has_grants_; }
   bool MayKeepHistory() const override { return may_keep_history_; }
-  uint32_t FirstFormat() const override { return format_; }
+  uint32_t FirstFormat() const override {
+    return first_format_.value_or(format_);
+  }
   uint32_t Format() const override { return format_; }
   Duration RequestTimeout() const override { return 5 * kSecond; }
   int64_t LogTime() const override { return 0; }
@@ -29,6 +32,7 @@ class FakeStatus : public ReplicaStatus {
  protected:
   Store store_;
   uint32_t format_ = kLatestEntryFormat;
+  std::optional<uint32_t> first_format_;  // If the cluster was upgraded.
   bool is_loading_ = false;
   bool serves_data_ = true;
   bool has_data_ = true;

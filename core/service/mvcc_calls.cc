@@ -225,7 +225,9 @@ void MvccCalls::Propose(const Context& context, const etcd::Request& request,
 }
 
 void MvccCalls::Handle(const Context& context, const etcd::Request& write) {
-  if (MustBeginHistory(context)) {
+  // Only a history shows which stored values a write reads.
+  if (MustBeginHistory(context) || (!host_.status().HasHistory() &&
+                                    host_.status().Format() >= kEntryFormat4)) {
     return Barrier(context, /*serializable=*/false,
                    [=, this](const StoreView&) { Handle(context, write); });
   }

@@ -121,14 +121,18 @@ TEST_F(ColdValuesTest, AWriteWaitsOnlyForTheValuesThatItReads) {
 }
 
 TEST_F(ColdValuesTest, TheWriteThatBeginsTheHistoryWaitsForItsValuesToo) {
-  store_ = Store();
-  Put("k/1");
-  is_cold_ = true;
-  const StreamId stream = Ask(etcd::Put{.key = "k/1", .prev_kv = true});
-  EXPECT_EQ(disk_.reads, 0);
-  FinishPrefetches();
-  EXPECT_GT(disk_.reads, 0);
-  EXPECT_EQ(responses_[stream].size(), 1u);
+  for (const uint32_t format : {kLatestEntryFormat, kFirstEntryFormat}) {
+    first_format_ = format;
+    store_ = Store();
+    disk_.reads = 0;
+    Put("k/1");
+    is_cold_ = true;
+    const StreamId stream = Ask(etcd::Put{.key = "k/1", .prev_kv = true});
+    EXPECT_EQ(disk_.reads, 0) << format;
+    FinishPrefetches();
+    EXPECT_GT(disk_.reads, 0);
+    EXPECT_EQ(responses_[stream].size(), 1u);
+  }
 }
 
 TEST_F(ColdValuesTest, ACampaignThatEndsWhileItAwaitsTheDiskGivesUpItsKey) {
