@@ -102,8 +102,8 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Create(const NodeOptions& options,
       return started;
     const std::string why =
         absl::StrCat("this node cannot ",
-                     options.may_reopen_at == Time() ? "enter the next epoch"
-                                                     : "reopen its log",
+                     options.reopening.has_value() ? "reopen its log"
+                                                   : "enter the next epoch",
                      ", and keeps trying: ", started.message());
     if (std::exchange(logged, started) != started)
       node->narrator_.Error("members", why);
@@ -356,8 +356,11 @@ absl::Status Node::Run() {
                                  "write was not applied; use another node"));
       return members_.status();
     }
-    if (status.ok() && MustReopenLog()) {
-      reopens_log_ = true;
+    if (status.ok() && !request_gate_.drains_since().has_value()) {
+      reopening_ =
+          local_.reclaimer().WantedReopening(loop_->now(), options_.reopening);
+    }
+    if (reopening_.has_value()) {
       narrator_.Info(
           "disk",
           "the other nodes hold less data by now, so this node drops the "
@@ -399,16 +402,10 @@ absl::Status Node::Run() {
   return absl::OkStatus();
 }
 
-bool Node::MustReopenLog() const {
-  return local_.reclaimer().WantsReopening() &&
-         loop_->now() >= options_.may_reopen_at &&
-         !request_gate_.drains_since().has_value();
-}
-
 std::optional<NodeOptions> Node::OptionsForSuccessor() const {
   NodeOptions next = options_;
-  if (reopens_log_) {
-    next.may_reopen_at = loop_->now() + 600 * kSecond;
+  if (reopening_.has_value()) {
+    next.reopening = reopening_;
   } else if (members_.epochs() == nullptr || !members_.epochs()->HasEnded()) {
     return std::nullopt;
   }

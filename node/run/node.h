@@ -62,6 +62,7 @@
 #include "node/run/reporter.h"
 #include "node/run/request_gate.h"
 #include "node/run/signal_watch.h"
+#include "node/run/space_reclaimer.h"
 #include "node/run/unconfirmed_tail.h"
 #include "node/run/user_directory.h"
 #include "node/status/clock_watch.h"
@@ -92,8 +93,6 @@ class Node : private PeerObserver, private DriverHost {
 
  private:
   Node(NodeOptions options, std::unique_ptr<EventLoop> loop);
-
-  bool MustReopenLog() const;
 
   absl::Status Start(ClientListeners inherited);
   // A turn of the loop until it is done, on another thread.
@@ -202,7 +201,7 @@ class Node : private PeerObserver, private DriverHost {
   uint64_t corrected_ = 0;  // Keys, as it was told.
   TimerId certificate_timer_;
   std::unique_ptr<CertificateWatch> certificate_watch_;
-  bool reopens_log_ = false;
+  std::optional<SpaceReclaimer::Reopening> reopening_;  // Run has ended for it.
 };
 
 }  // namespace distdb

@@ -19,6 +19,7 @@
 #include "node/api/users.h"
 #include "node/config/client_tls.h"
 #include "node/config/config.h"
+#include "node/run/space_reclaimer.h"
 #include "node/tell/narrator.h"
 
 namespace distdb {
@@ -52,8 +53,8 @@ struct NodeOptions {
   std::optional<bool> debug;
   // When the process's first Node started, if this one continues it.
   std::optional<Time> first_start;
-  // An earlier Node has reopened the log, so doing that again before this time would not help.
-  Time may_reopen_at;
+  // Set if an earlier Node of this process has reopened the log.
+  std::optional<SpaceReclaimer::Reopening> reopening;
 };
 
 }  // namespace distdb

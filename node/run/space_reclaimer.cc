@@ -22,6 +22,7 @@ constexpr int kSecondsBeforeEviction = 3;
 constexpr int kSecondsBeforeOverdraft = 10;
 constexpr int kSecondsBeforeReopening = 15;
 constexpr int kSecondsBeforeAbandoning = 30;
+constexpr Duration kReopeningPause = 600 * kSecond;
 constexpr Duration kReportLifetime = 3 * kSecond;
 
 uint64_t AppliedIndexOf(const std::vector<StateMark>& marks) {
@@ -186,8 +187,14 @@ void SpaceReclaimer::RequestSnapshot(Time now, uint64_t snapshot_bytes) {
   shedding_snapshots_ = std::max(shedding_snapshots_ - 1, 0);
 }
 
-bool SpaceReclaimer::WantsReopening() const {
-  return stuck_seconds_ >= kSecondsBeforeReopening;
+std::optional<SpaceReclaimer::Reopening> SpaceReclaimer::WantedReopening(
+    Time now, const std::optional<Reopening>& last) const {
+  if (stuck_seconds_ < kSecondsBeforeReopening) return std::nullopt;
+  const uint64_t applied = AppliedIndexOf(driver_.replica().Marks());
+  if (last.has_value() && applied <= last->applied_index &&
+      now < last->at + kReopeningPause)
+    return std::nullopt;
+  return Reopening{now, applied};
 }
 
 uint64_t SpaceReclaimer::DataBytes() const {

@@ -33,6 +33,11 @@ namespace distdb {
 
 class SpaceReclaimer {
  public:
+  struct Reopening {
+    Time at;
+    uint64_t applied_index = 0;
+  };
+
   // All of them outlive it.
   SpaceReclaimer(const DiskWatch* disk, Driver* driver, Narrator* narrator);
 
@@ -42,7 +47,10 @@ class SpaceReclaimer {
   // The peer may no longer need an older snapshot.
   void OnPeerUp() { pause_ = std::min(pause_, kSecond); }
   void Hear(Time now, NodeId peer, const Vitals& vitals);
-  bool WantsReopening() const;
+  // Set if the node should reopen its log now. Soon after the `last` time that helps only if it has
+  // made progress since, and so is blocked by another write.
+  std::optional<Reopening> WantedReopening(
+      Time now, const std::optional<Reopening>& last) const;
   // For Vitals::data_bytes.
   std::optional<uint64_t> IntactDataBytes() const;
 

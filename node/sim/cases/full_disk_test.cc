@@ -241,29 +241,35 @@ TEST_P(ReturningFollowerTest, ItHasMissedMoreThanItsDiskHoldsAndKeepsItsLog) {
           .ok();
     });
   };
-  for (int key = 0; key < 60; ++key) ASSERT_TRUE(put(full, key));
-  cluster.Kill(full);
-  MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(free_bytes);
-  for (int key = 60; key < keys; ++key) ASSERT_TRUE(put(server, key));
-  if (gap == Gap::kNewLeader) {
-    cluster.Kill(leader);
-    cluster.Start(leader);
-    ASSERT_TRUE(put(server, 0));
+  // A new leader's log makes the node reopen its own, which must work more than once.
+  for (int round = 0; round < (gap == Gap::kNewLeader ? 2 : 1); ++round) {
+    MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(1 << 30);
+    for (int key = 0; key < 60; ++key) ASSERT_TRUE(put(full, key));
+    cluster.Kill(full);
+    MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(free_bytes);
+    for (int key = 60; key < keys; ++key) ASSERT_TRUE(put(server, key));
+    if (gap == Gap::kNewLeader) {
+      const auto last_leader =
+          static_cast<int>(cluster.Counter(server, "leader"));
+      cluster.Kill(last_leader);
+      cluster.Start(last_leader);
+      ASSERT_TRUE(put(server, 0));
+    }
+    EXPECT_FALSE(cluster->Start(full).ok()) << "it cannot catch up yet";
+    ASSERT_TRUE(Eventually([&] {
+      return absl::StrContains(Status(*cluster, server),
+                               ", 1 with a full disk; ");
+    })) << cluster.Told(full);
+    std::vector<std::string> words{"DEL"};
+    for (int key = 5; key < keys; ++key) words.push_back(absl::StrCat(key));
+    ASSERT_TRUE(RespClient::Connect(cluster->endpoint(server), kTestPatience)
+                    ->Call(words, kTestPatience)
+                    .ok());
+    ASSERT_TRUE(put(full, 0)) << cluster.Told(full);
+    EXPECT_TRUE(
+        Eventually([&] { return cluster->Connect(full)->List("", {}).ok(); }));
+    EXPECT_EQ(Contents(*cluster, full), Contents(*cluster, server));
   }
-  EXPECT_FALSE(cluster->Start(full).ok()) << "it cannot catch up yet";
-  ASSERT_TRUE(Eventually([&] {
-    return absl::StrContains(Status(*cluster, server),
-                             ", 1 with a full disk; ");
-  })) << cluster.Told(full);
-  std::vector<std::string> words{"DEL"};
-  for (int key = 5; key < keys; ++key) words.push_back(absl::StrCat(key));
-  ASSERT_TRUE(RespClient::Connect(cluster->endpoint(server), kTestPatience)
-                  ->Call(words, kTestPatience)
-                  .ok());
-  ASSERT_TRUE(put(full, 0)) << cluster.Told(full);
-  EXPECT_TRUE(
-      Eventually([&] { return cluster->Connect(full)->List("", {}).ok(); }));
-  EXPECT_EQ(Contents(*cluster, full), Contents(*cluster, server));
   EXPECT_THAT(cluster.Told(full), ::testing::Not(HasSubstr("deletes its log")));
 }
 
