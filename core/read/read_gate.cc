@@ -21,25 +21,28 @@ absl::Status CheckStates(const ReplicaStatus& status, AllowedStates allowed) {
 
 void ReadGate::Read(Reader reader, ReadNeeds needs, Serve serve,
                     Refuse refuse) {
-  if (needs.freshness == ReadNeeds::Freshness::kLocal)
-    return Enter(reader,
-                 {std::move(needs), std::move(serve), std::move(refuse)});
-  const bool stale = needs.freshness == ReadNeeds::Freshness::kSerializable;
-  ReadAfter(Get{.stale = stale, .keys_only = true}, reader, std::move(needs),
-            std::move(serve), std::move(refuse));
+  const ReadNeeds::Freshness freshness = needs.freshness;
+  Pending read{std::move(needs), std::move(serve), std::move(refuse)};
+  if (freshness == ReadNeeds::Freshness::kLocal)
+    return Enter(reader, std::move(read));
+  const bool stale = freshness == ReadNeeds::Freshness::kSerializable;
+  AwaitBarrier(Get{.stale = stale, .keys_only = true}, reader, std::move(read));
 }
 
 void ReadGate::ReadAfter(Command barrier, Reader reader, ReadNeeds needs,
                          Serve serve, Refuse refuse) {
+  AwaitBarrier(std::move(barrier), reader,
+               {std::move(needs), std::move(serve), std::move(refuse)});
+}
+
+void ReadGate::AwaitBarrier(Command&& barrier, Reader reader, Pending&& read) {
   // A node that lags may know of a restore that has ended.
   const absl::Status state = CheckStates(
-      status_, {.no_grant = needs.allowed.no_grant, .restoring = true});
-  if (!state.ok()) return refuse(state);
+      status_, {.no_grant = read.needs.allowed.no_grant, .restoring = true});
+  if (!state.ok()) return read.refuse(state);
   const RequestId request =
-      host_.SendBarrier(reader, std::move(barrier), needs.timeout);
-  at_barrier_.emplace(
-      std::pair(reader, request),
-      Pending{std::move(needs), std::move(serve), std::move(refuse)});
+      host_.SendBarrier(reader, std::move(barrier), read.needs.timeout);
+  at_barrier_.emplace(std::pair(reader, request), std::move(read));
 }
 
 void ReadGate::OnBarrier(Reader reader, const Reply& reply) {
@@ -50,7 +53,7 @@ void ReadGate::OnBarrier(Reader reader, const Reply& reply) {
   read.refuse(status_.IsRestoring() ? RestoreInProgress() : reply.status);
 }
 
-void ReadGate::Enter(Reader reader, Pending read) {
+void ReadGate::Enter(Reader reader, Pending&& read) {
   DISTDB_CHECK(!read.needs.allowed.loading, "a loading node has no store");
   if (!waiting_.contains(reader)) {
     if (const std::optional<absl::Status> outcome = Advance(reader, read))

@@ -145,12 +145,13 @@ class ReadGate {
     bool awaits_disk = false;
   };
 
-  void Enter(Reader reader, Pending read);
+  void Enter(Reader reader, Pending&& read);
   // Takes steps 3 to 5. Not set: the read must wait.
   std::optional<absl::Status> Advance(Reader reader, Pending& read);
   bool IsBlocked(Reader reader, const Pending& read) const;
   Time DeadlineOf(const Pending& read) const;
   Time EarliestDeadline() const;
+  void AwaitBarrier(Command&& barrier, Reader reader, Pending&& read);
   void Finish(const Pending& read, const absl::Status& outcome) const;
 
   const ReplicaStatus& status_;

@@ -141,7 +141,7 @@ void Service::Handle(StreamId stream, const Caller& caller, Request request) {
   Dispatch(context, std::move(request));
 }
 
-void Service::HandleAccount(Context context, Request request,
+void Service::HandleAccount(Context&& context, Request&& request,
                             bool has_caught_up) {
   const absl::Status permitted =
       Authorize(*context.account, request, host_.status());
@@ -151,7 +151,7 @@ void Service::HandleAccount(Context context, Request request,
     return mvcc_.Barrier(
         context, /*serializable=*/false,
         [this, context, request = std::move(request)](const StoreView&) {
-          HandleAccount(context, request,
+          HandleAccount(Context(context), Request(request),
                         /*has_caught_up=*/true);
         });
   }
@@ -175,7 +175,7 @@ void Service::Refuse(StreamId stream, const Request& request,
   host_.Fail(stream, why);
 }
 
-void Service::Dispatch(const Context& context, Request request) {
+void Service::Dispatch(const Context& context, Request&& request) {
   const StreamId stream = context.stream;
   const absl::Status supported = CheckSupport(request);
   if (!supported.ok()) return Refuse(stream, request, supported);

@@ -129,8 +129,8 @@ class Service {
  private:
   absl::Status Admit(const Request& request) const;
   absl::Status CheckSupport(const Request& request) const;
-  void HandleAccount(Context context, Request request, bool has_caught_up);
-  void Dispatch(const Context& context, Request request);
+  void HandleAccount(Context&& context, Request&& request, bool has_caught_up);
+  void Dispatch(const Context& context, Request&& request);
   void HandleWatch(const Context& context, Request request, bool is_plain);
   void ServeWatch(const StoreView& view, const Context& context,
                   Request request, bool is_plain);

@@ -62,18 +62,23 @@ void Http2Headers::Add(absl::string_view name, absl::string_view value) {
           {"grpc-encoding", &Http2Headers::grpc_encoding_},
           {"hasleader", &Http2Headers::grpc_has_leader_},
           {"grpc-metadata-hasleader", &Http2Headers::json_has_leader_}};
+  // The names then are constants, so most comparisons take one instruction.
+#pragma GCC unroll 16
   for (const auto& [known, field] : kFields) {
+    if (name != known) continue;
     // Only gRPC reads `token`, and takes the last one.
-    if (name == known && ((this->*field).empty() || name == "token"))
-      this->*field = std::string(value);
+    if ((this->*field).empty() || name == "token")
+      (this->*field).assign(value.data(), value.size());
+    return;
   }
 }
 
 bool Http2Headers::IsGrpc() const {
-  const absl::string_view type =
-      absl::string_view(content_type_)
-          .substr(0, content_type_.find_first_of("+;"));
-  return method_ == "POST" && absl::EqualsIgnoreCase(type, "application/grpc");
+  constexpr absl::string_view kGrpc = "application/grpc";
+  if (method_ != "POST") return false;
+  return content_type_ == kGrpc ||
+         absl::EqualsIgnoreCase(
+             content_type_.substr(0, content_type_.find_first_of("+;")), kGrpc);
 }
 
 bool Http2Headers::ExpectsContinue() const {

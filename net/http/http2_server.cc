@@ -673,8 +673,11 @@ std::optional<Http2Session::Piece> Http2Server::Connection::OnWantsMore(
   if (!call->out.empty()) return piece;
   piece.is_last = call->is_finished;
   call->waits = piece.bytes == 0 && !piece.is_last;
-  if (piece.is_last && call->kind == Call::Kind::kGrpc)
-    piece.trailers = {{"grpc-status", call->code}, {"grpc-message", call->why}};
+  if (piece.is_last && call->kind == Call::Kind::kGrpc) {
+    piece.trailers = {{"grpc-status", call->code}};
+    if (!call->why.empty())
+      piece.trailers.emplace_back("grpc-message", call->why);
+  }
   return piece;
 }
 

@@ -225,7 +225,7 @@ absl::Status EtcdApi::Dispatch(StreamId id, const User* user,
   return absl::OkStatus();
 }
 
-void EtcdApi::Serve(StreamId id, const User* user, service::Request request) {
+void EtcdApi::Serve(StreamId id, const User* user, service::Request&& request) {
   const EtcdCaller& client = Find(id)->caller;
   service::Caller caller{user, client.timeout};
   if (user == nullptr ? service_.ReplicatesUsers() : user->is_replicated) {

@@ -171,7 +171,7 @@ class EtcdApi : private service::Host {
   void Authenticate(StreamId id,
                     const etcdserverpb::AuthenticateRequest& request);
   void HandleAuth(StreamId id, const User* user, AuthCall call);
-  void Serve(StreamId id, const User* user, service::Request request);
+  void Serve(StreamId id, const User* user, service::Request&& request);
   // Brings the stream's user up to date. False: it may not go on with this call.
   bool RenewUser(StreamId id, Stream& stream);
   void EndLongCall(StreamId id, absl::string_view why);

@@ -19,12 +19,11 @@ EtcdError InBothTransports(const absl::Status& error, int http_status) {
 }  // namespace
 
 EtcdError ToEtcdError(const absl::Status& error) {
+  if (error.ok()) return InBothTransports(error, 200);
   // Another member would refuse it too.
   if (IsOutOfMemory(error)) return InBothTransports(service::NoSpace(), 429);
   if (NeedsAuthentication(error)) return InBothTransports(error, 401);
   switch (error.code()) {
-    case absl::StatusCode::kOk:
-      return InBothTransports(error, 200);
     case absl::StatusCode::kInvalidArgument:
     case absl::StatusCode::kFailedPrecondition:
     case absl::StatusCode::kOutOfRange:

@@ -356,7 +356,7 @@ size_t BytesInWatch(const service::EventView& event) {
 }
 
 pb::ResponseHeader& MutableHeader(EtcdMessage& response) {
-  return dynamic_cast<pb::ResponseHeader&>(
+  return *MessageAs<pb::ResponseHeader>(
       *response.GetReflection()->MutableMessage(
           &response, response.GetDescriptor()->field(0)));
 }

@@ -7,6 +7,7 @@
 #include <google/protobuf/message.h>
 
 #include <memory>
+#include <typeinfo>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -39,9 +40,8 @@ inline std::unique_ptr<EtcdMessage> NewMessage(const EtcdMessage* prototype) {
 // Null for a message of another type.
 template <typename Type>
 Type* MessageAs(EtcdMessage& message) {
-  return message.GetDescriptor() == Type::descriptor()
-             ? static_cast<Type*>(&message)
-             : nullptr;
+  return typeid(message) == typeid(Type) ? static_cast<Type*>(&message)
+                                         : nullptr;
 }
 
 // Whether a call of this name lasts for as long as its client waits.
