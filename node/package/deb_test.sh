@@ -90,6 +90,10 @@ grep -qx 'mode: RAFT' $examples/node.textproto
 grep -q 'config.proto explains' $examples/node.textproto
 grep -q 'client_certificate_file = ' $examples/config.proto
 
+echo "== the page on --exec links only to files that are installed"
+grep -qF '`sim/REFERENCE.md` in the source' $examples/exec.md
+grep -oP '\]\(\K(?!https?:)[^)#]+' $examples/exec.md | (cd $examples && xargs ls)
+
 echo "== Prometheus and Grafana can load what is for them"
 grep -q 'alert: ' $examples/alerts.yml
 grep -q '"panels"' $examples/dashboard.json
