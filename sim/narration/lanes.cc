@@ -265,7 +265,7 @@ void Lanes::TellInFull(Time at, const Transmission& transmission,
 void Lanes::DrawInFull(Time at, const Transmission& transmission,
                        const std::string& remark) {
   const bool joins = row_.has_value() && row_->at == at &&
-                     row_->remark == remark && row_->reaction.empty() &&
+                     row_->remark == remark && row_->reactions.empty() &&
                      (row_->senders == NodeSet::Of(transmission.from) ||
                       row_->receivers == NodeSet::Of(transmission.to));
   if (!joins) {
@@ -286,15 +286,39 @@ void Lanes::DrawInFull(Time at, const Transmission& transmission,
         transmission.lie ? Color::kBad : Color::kPlain);
 }
 
+std::string Lanes::Row::ReactionsText() const {
+  std::string text;
+  for (const auto& [nodes, verb, object] : reactions) {
+    absl::StrAppend(&text, "; ", NodeNames(nodes), " ", verb,
+                    nodes.size() == 1 ? "s " : " ", object);
+  }
+  return text;
+}
+
 bool Lanes::React(Time at, NodeId node, absl::string_view glyph,
-                  absl::string_view phrase) {
+                  absl::string_view verb, const std::string& object) {
   // It may have waited for the disk. Much later, a timer is the likelier cause.
   if (!row_.has_value() || !row_->may_react.Contains(node) ||
-      at > row_->at + options_.declared->timeout / 100 ||
-      Columns(row_->reaction) + Columns(phrase) > kFieldColumns)
+      at > row_->at + options_.declared->timeout / 100)
     return false;
+  std::vector<Reaction>& reactions = row_->reactions;
+  const auto is_same = [&](const Reaction& each) {
+    return each.verb == verb && each.object == object;
+  };
+  // The node's own reactions keep their order.
+  const auto last = std::find_if(
+      reactions.rbegin(), reactions.rend(), [&](const Reaction& each) {
+        return each.nodes.Contains(node) || is_same(each);
+      });
+  if (last != reactions.rend() && !last->nodes.Contains(node)) {
+    last->nodes.Insert(node);
+  } else if (Columns(absl::StrCat(row_->ReactionsText(), verb, "s ", object)) <=
+             kFieldColumns) {
+    reactions.push_back({NodeSet::Of(node), verb, object});
+  } else {
+    return false;
+  }
   Put(*row_, Column(node), glyph, Color::kGood);
-  absl::StrAppend(&row_->reaction, "; ", Describe(node), " ", phrase);
   return true;
 }
 
@@ -302,7 +326,7 @@ void Lanes::OnDecision(Time at, NodeId node, absl::string_view slot,
                        absl::string_view value) {
   if (!options_.focus.Shows(node) || !IsCovered(at)) return;
   const std::string phrase = DecisionPhrase(slot, value);
-  if (React(at, node, "■", "decides " + phrase)) return;
+  if (React(at, node, "■", "decide", phrase)) return;
   const bool follows_another = row_.has_value() && row_->at == at &&
                                row_->used == NodeSet::Of(node) &&
                                absl::StartsWith(row_->remark, "decides ");
@@ -372,7 +396,7 @@ void Lanes::OnReply(Time at, NodeId node, const Reply& reply) {
       mark_.has_value() && mark_->Follows(at, node, reply.request);
   if (!reply.words.empty()) {
     const std::string phrase = ReplyPhrase(reply);
-    if (!React(at, node, "=", "answers " + phrase)) {
+    if (!React(at, node, "=", "answer", phrase)) {
       Mark(at, node, absl::StrCat("=", phrase.substr(0, phrase.find(' '))),
            Color::kGood, absl::StrCat("answer: ", phrase));
     }
@@ -480,7 +504,7 @@ void Lanes::Emit(const Row& row) {
     const int least =
         options_.declared != nullptr ? kFieldColumns : kRemarkColumns;
     absl::StrAppend(&line, " ", CutOff(row.remark, std::max(left, least)),
-                    row.reaction);
+                    row.ReactionsText());
   }
   while (!line.empty() && line.back() == ' ') line.pop_back();
   lines_.Add(line + "\n");

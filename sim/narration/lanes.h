@@ -86,6 +86,13 @@ class Lanes : public Observer {
     Color color = Color::kPlain;
   };
 
+  // What some receivers of a message do at once: they "decide" "2 = 5".
+  struct Reaction {
+    NodeSet nodes;
+    absl::string_view verb;
+    std::string object;
+  };
+
   // The line being drawn.
   struct Row {
     Time at;
@@ -98,7 +105,9 @@ class Lanes : public Observer {
     NodeSet receivers;
     NodeSet senders;  // In a declared mode, where equal messages share a line.
     NodeSet may_react;  // Receivers whose decisions and replies share it too.
-    std::string reaction;
+    std::vector<Reaction> reactions;
+
+    std::string ReactionsText() const;
   };
   struct Departure {
     Time at;
@@ -135,7 +144,7 @@ class Lanes : public Observer {
                   const std::string& remark);
   // Adds to the line of the message that has caused it, if that is the current one.
   bool React(Time at, NodeId node, absl::string_view glyph,
-             absl::string_view phrase);
+             absl::string_view verb, const std::string& object);
   void DrawArrow(Row& row, NodeId from, NodeSet to, absl::string_view label,
                  bool lost) const;
   void Flush();

@@ -69,6 +69,24 @@ TEST(LanesTest, AMessageIsNotFoldedAcrossARestartOfEitherEnd) {
   }
 }
 
+TEST(LanesTest, ReceiversThatDecideTheSameShareAPhrase) {
+  const Declaration declared{.timeout = kSecond};
+  Lanes lanes({.nodes = 3, .declared = &declared}, ValueNames());
+  Start(lanes, 3);
+  for (const NodeId to : {kP0, kP2}) {
+    lanes.OnTransmission(
+        Ms(1), {.fate = Fate::kReceived, .from = kP1, .to = to}, Echo());
+  }
+  for (const NodeId node : {kP0, kP2}) {
+    lanes.OnDecision(Ms(1), node, "1", "5");
+    lanes.OnDecision(Ms(1), node, "2", node == kP0 ? "6" : "7");
+  }
+  const std::string text = lanes.Text();
+  EXPECT_TRUE(absl::StrContains(
+      text, "; p0 p2 decide 1 = 5; p0 decides 2 = 6; p2 decides 2 = 7\n"))
+      << text;
+}
+
 TEST(LanesTest, TheLegendNamesTheKindsThatOccur) {
   Lanes lanes({.nodes = 3, .width = 80}, ValueNames());
   Start(lanes, 3);
