@@ -115,6 +115,14 @@ class Faults(ExecTest):
         self.assertRegex(lanes, r"client: write key=\d value=\d+")
         self.assertRegex(lanes, r"folded repetitions: \d+ \w+ until ")
 
+    def test_shrink_finds_a_node_seed_with_a_short_diagram(self) -> None:
+        (self.folder / "s.textproto").write_text(
+            'name: "s" nodes: 3 other_mode: "external" node_seed: 1 action { when: "10ms" '
+            """call { node: "p0" words: '{"type":"propose","value":1}' } } expect {}""")
+        program = flag(NODE, "chatty")
+        self.assertIn("Ping number=49", self.sim(1, "replay", program, "s.textproto", "--lanes"))
+        self.assertNotIn("Ping", self.sim(0, "shrink", program, "s.textproto"))
+
     def test_a_node_that_does_nothing_does_not_pass(self):
         self.assertIn("no node has decided anything", self.fuzz(3, flag(NODE, "mute"), 2))
 

@@ -174,6 +174,21 @@ class Shared(Mute):
         out["send"].append({"to": event["from"], "body": answer})
 
 
+class Chatty(Mute):
+    """Fails at a call. Before that it sends many messages, except with one seed in eight."""
+
+    hello = {"timeout": 10 * TIMEOUT}
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        for number in range(init["seed"] % 8 * 50 if self.me == 0 else 0):
+            self.tell(out, number=number)
+
+    def call(self, event: Json, out: Json) -> None:
+        if event["now"] > TIMEOUT // 2:
+            out["fail"] = "called"
+
+
 class Mistake(Polite):
     hello = {"tolerates": ["los"]} if ARGUMENTS == ["hello"] else {}
     calls = 0

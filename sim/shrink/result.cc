@@ -8,7 +8,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "core/modes.h"
 #include "sim/mutants/registry.h"
+#include "sim/narration/lanes.h"
+#include "sim/plan/declaration.h"
 #include "sim/scenario/parse.h"
 #include "sim/scenario/run.h"
 #include "sim/scenario/write.h"
@@ -56,6 +59,65 @@ void ShrinkWithSeed(Scenario& scenario, Trial& trial,
   }
 }
 
+size_t DiagramLines(const Scenario& scenario) {
+  Lanes lanes({.nodes = scenario.plan.nodes(),
+               .liars = scenario.plan.liars,
+               .mark = LocateViolation(scenario),
+               .declared = DeclarationOf(scenario.plan.config.mode)},
+              ValueNames(scenario.values));
+  Observer* const observers[] = {&lanes};
+  Simulate(scenario, observers);
+  return static_cast<size_t>(std::ranges::count(lanes.Text(), '\n'));
+}
+
+bool DependsOnNodeSeed(Scenario scenario) {
+  const std::string hash = Simulate(scenario).hash;
+  for (int i = 0; i < 3; ++i) {
+    ++scenario.plan.node_seed;
+    if (Simulate(scenario).hash != hash) return true;
+  }
+  return false;
+}
+
+// The nodes of a declared mode make random choices of their own, such as election timeouts. No
+// removal of a fault undoes a split vote, and the removal of a node changes all those choices. So
+// this tries other node seeds, also with a node less, until the diagram fits on a screen.
+void ShortenDiagram(Scenario& scenario, Trial& trial,
+                    const ShrinkLimits& limits) {
+  constexpr size_t kLinesWanted = 40;
+  constexpr uint64_t kNodeSeedsMax = 500;
+  size_t lines = DiagramLines(scenario);
+  if (lines <= kLinesWanted || !DependsOnNodeSeed(scenario)) return;
+  trial.LimitEvents(limits.events / 2);
+  const auto adopt_if_shorter = [&](Scenario candidate) {
+    Tidy(candidate);
+    if (FaultBudget(candidate.plan.config) == 0 || !trial.Shows(candidate))
+      return;
+    const size_t fewer = DiagramLines(candidate);
+    if (fewer >= lines) return;
+    lines = fewer;
+    scenario = std::move(candidate);
+    limits.tell("node seed", CountDecisive(scenario));
+  };
+  const uint64_t first_seed = scenario.plan.node_seed;
+  for (uint64_t seed = 1;
+       seed <= kNodeSeedsMax && lines > kLinesWanted && !trial.is_exhausted();
+       ++seed) {
+    Scenario other = scenario;
+    other.plan.node_seed = seed;
+    for (const NodeId node : NodeSet::FirstN(other.plan.nodes()))
+      adopt_if_shorter(WithoutNode(other, node));
+    adopt_if_shorter(std::move(other));
+  }
+  if (scenario.plan.node_seed == first_seed) return;
+  // The new run may need fewer faults.
+  trial.LimitEvents(limits.events / 5);
+  Scenario simpler = scenario;
+  Shrink(simpler, trial, limits.tell);
+  if (DiagramLines(simpler) <= std::max(lines, kLinesWanted))
+    scenario = std::move(simpler);
+}
+
 }  // namespace
 
 bool IsTooLong(const Scenario& scenario) {
@@ -86,6 +148,8 @@ absl::StatusOr<Shrunk> ShrinkFailure(const Scenario& scenario,
   } else {
     Shrink(best, trial, limits.tell);
   }
+  if (DeclarationOf(best.plan.config.mode) != nullptr && !best.seed.has_value())
+    ShortenDiagram(best, trial, limits);
   if (IsTooLong(best)) {
     return absl::ResourceExhaustedError(
         "stopped too early: the remaining run is too long for a scenario file, "
