@@ -141,6 +141,7 @@ class Mistakes(ExecTest):
                 ("twice", "exactly one line for each event"),
                 ("no_flush", "flush stdout"),
                 ("key", 'unknown key "snd"; did you mean "send"'),
+                ("swap", 'unknown key "sned"; did you mean "send"'),
                 ("receiver", "unknown receiver 99; the nodes are numbered from 0"),
                 ("type", 'unknown message type "Pong"'),
                 ("shape", "`send` must be a list"),

@@ -214,6 +214,7 @@ class Mistake(Polite):
             pass
         answers: dict[str, Json] = {
             "key": {"snd": []},
+            "swap": {"sned": []},
             "receiver": {"send": [{"to": 99, "body": {"type": "Ping"}}]},
             "type": {"send": [{"to": 0, "body": {"type": "Pong"}}]},
             "shape": {"send": {"to": 0}},
