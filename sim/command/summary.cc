@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -21,12 +22,36 @@
 namespace distdb::sim {
 namespace {
 
+// What each count stands for, in a declared mode. Its author need not know distdb's terms.
+absl::string_view MeaningOfFault(absl::string_view name) {
+  constexpr std::pair<FaultName, absl::string_view> kMeanings[] = {
+      {FaultName::kPartition,
+       "two groups of nodes are cut off from each other"},
+      {FaultName::kOneWayPartition,
+       "two groups of nodes are cut off in one direction"},
+      {FaultName::kWithholding, "a Byzantine node withholds a message"},
+      {FaultName::kAimedFault,
+       "a crash or a partition follows an unusual answer of a node"},
+#define DISTDB_FAULT_MEANING(enumerator, text, what) \
+  {FaultName::enumerator, what},
+      DISTDB_FAULT_LIST(DISTDB_FAULT_MEANING)
+#undef DISTDB_FAULT_MEANING
+  };
+  for (const auto& [fault, meaning] : kMeanings) {
+    if (FaultNameText(fault) == name) return meaning;
+  }
+  return "";
+}
+
 void PrintFaults(const Results& results, std::FILE* out) {
-  absl::FPrintF(out, "%-20s %14s %16s\n", "fault", "injected", "in % of seeds");
+  const bool explains = !results.outputs.empty();
+  absl::FPrintF(out, "%-20s %14s %16s%s\n", "fault", "injected",
+                "in % of seeds", explains ? "  counted when" : "");
   for (const absl::string_view name : results.RelevantFaults()) {
     const Results::Strikes strikes = results.StrikesOf(name);
-    absl::FPrintF(out, "%-20s %14d %16.1f\n", name, strikes.count,
-                  results.PercentOfSeeds(strikes.seeds));
+    absl::FPrintF(out, "%-20s %14d %16.1f%s\n", name, strikes.count,
+                  results.PercentOfSeeds(strikes.seeds),
+                  explains ? absl::StrCat("  ", MeaningOfFault(name)) : "");
   }
 }
 

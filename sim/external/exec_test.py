@@ -51,6 +51,8 @@ class Examples(ExecTest):
         told = self.fuzz(0, flag(BRACHA), 12)
         self.assertRegex(told, r"decisions: [1-9]\d*, replies: [1-9]")
         self.assertNotRegex(told, r"(?i)bracha|raft|watermark|snapshot")
+        self.assertRegex(told, r"\nwithholding [\d. ]+ a Byzantine node withholds a message\n")
+        self.assertRegex(told, r"\nduplication [\d. ]+ a message arrives twice\n")
 
     def test_a_small_quorum_is_found_shrunk_and_drawn(self):
         lanes = self.shrink(flag(BRACHA, "small_quorum"), "Agreement", 20, "--nodes=5")
