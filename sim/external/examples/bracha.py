@@ -74,7 +74,8 @@ def main() -> None:
             node.on_call(event["id"], event["op"]["value"], out)
         elif event["event"] == "message":
             node.on_message(event["from"], event["body"], out)
-        print(json.dumps(out), flush=True)
+        sys.stdout.write(json.dumps(out) + "\n")
+        sys.stdout.flush()
 
 
 if __name__ == "__main__":
