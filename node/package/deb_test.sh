@@ -91,7 +91,7 @@ grep -q 'config.proto explains' $examples/node.textproto
 grep -q 'client_certificate_file = ' $examples/config.proto
 
 echo "== the page on --exec links only to files that are installed"
-grep -qF '`sim/REFERENCE.md` in the source' $examples/exec.md
+grep -q 'sim/REFERENCE.md. in the source' $examples/exec.md
 grep -oP '\]\(\K(?!https?:)[^)#]+' $examples/exec.md | (cd $examples && xargs ls)
 
 echo "== Prometheus and Grafana can load what is for them"
