@@ -51,6 +51,8 @@ class Examples(ExecTest):
         told = self.fuzz(0, flag(BRACHA), 12)
         self.assertRegex(told, r"decisions: [1-9]\d*, replies: [1-9]")
         self.assertNotRegex(told, r"(?i)bracha|raft|watermark|snapshot")
+        self.assertRegex(told, r"\nwithholding [\d. ]+ a Byzantine node withholds a message\n")
+        self.assertRegex(told, r"\nduplication [\d. ]+ a message arrives twice\n")
 
     def test_a_small_quorum_is_found_shrunk_and_drawn(self):
         lanes = self.shrink(flag(BRACHA, "small_quorum"), "Agreement", 20, "--nodes=5")
@@ -115,6 +117,14 @@ class Faults(ExecTest):
         self.assertRegex(lanes, r"client: write key=\d value=\d+")
         self.assertRegex(lanes, r"folded repetitions: \d+ \w+ until ")
 
+    def test_shrink_finds_a_node_seed_with_a_short_diagram(self) -> None:
+        (self.folder / "s.textproto").write_text(
+            'name: "s" nodes: 3 other_mode: "external" node_seed: 1 action { when: "10ms" '
+            """call { node: "p0" words: '{"type":"propose","value":1}' } } expect {}""")
+        program = flag(NODE, "chatty")
+        self.assertIn("Ping number=49", self.sim(1, "replay", program, "s.textproto", "--lanes"))
+        self.assertNotIn("Ping", self.sim(0, "shrink", program, "s.textproto"))
+
     def test_a_node_that_does_nothing_does_not_pass(self):
         self.assertIn("no node has decided anything", self.fuzz(3, flag(NODE, "mute"), 2))
 
@@ -133,6 +143,7 @@ class Mistakes(ExecTest):
                 ("twice", "exactly one line for each event"),
                 ("no_flush", "flush stdout"),
                 ("key", 'unknown key "snd"; did you mean "send"'),
+                ("swap", 'unknown key "sned"; did you mean "send"'),
                 ("receiver", "unknown receiver 99; the nodes are numbered from 0"),
                 ("type", 'unknown message type "Pong"'),
                 ("shape", "`send` must be a list"),
