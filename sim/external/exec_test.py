@@ -172,7 +172,8 @@ class Mistakes(ExecTest):
         program = flag(NODE, "mistake", "markup")
         told = self.fuzz(1, program, 1, "--junit=j.xml", "--report=r.html")
         told += self.sim(1, "replay", program, "--seed=1", "--lanes", "--html=p.html")
-        self.assertNotIn("\x1b", told)
+        told += self.sim(1, "replay", program, "--seed=1", "--transcript")
+        self.assertNotRegex(told, "[\x1b\x9b]")
         failure = xml.dom.minidom.parse(str(self.folder / "j.xml")).getElementsByTagName("failure")
         self.assertIn("</script><b>", failure[0].firstChild.data)
         for page in ("r.html", "p.html"):

@@ -196,7 +196,7 @@ class Mistake(Polite):
     def call(self, event: Json, out: Json) -> None:
         super().call(event, out)
         Mistake.calls += 1
-        markup = "</script><b>\x1b[31m"
+        markup = "</script><b>\x1b[31m\x9b31m"
         mistake = ARGUMENTS[0]
         if mistake == "shuffle":
             random.shuffle(self.peers)

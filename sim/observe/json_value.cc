@@ -123,7 +123,16 @@ std::string DescribeJsonString(const std::string& text) {
       std::ranges::all_of(text, [](char each) {
         return absl::ascii_isalnum(each) || each == '_' || each == '-';
       });
-  return is_word ? text : absl::StrCat("\"", absl::Utf8SafeCEscape(text), "\"");
+  if (is_word) return text;
+  std::string shown = absl::Utf8SafeCEscape(text);
+  // Terminals also obey the control characters from U+0080 to U+009F.
+  for (size_t at = 0; (at = shown.find('\xc2', at)) != shown.npos; ++at) {
+    const CodePoint point = ReadUtf8(absl::string_view(shown).substr(at));
+    if (point.bytes > 0 && point.value < 0xa0)
+      shown.replace(at, point.bytes,
+                    absl::StrCat("\\u00", absl::Hex(point.value)));
+  }
+  return absl::StrCat("\"", shown, "\"");
 }
 
 std::string DescribeNestedJson(const JsonValue& value) {
