@@ -9,6 +9,12 @@
 #include "core/raft/wal.h"
 
 namespace distdb::raft {
+namespace {
+
+// A quorum that has just voted, and falls silent within so many timeouts, is probably only slow.
+constexpr int kShortTermTimeouts = 4;
+
+}  // namespace
 
 bool Election::Happens(RareEvent event) const {
   return Rarely(node_.config.rare_events, event,
@@ -302,6 +308,7 @@ bool Election::MaybeWin() {
   if (!node_.members().IsMajority(votes_)) return false;
   soft_ = {Role::kLeader, node_.self(), log_.last_index() + 1};
   timer_.NoteVictory();
+  won_at_ = node_.now;
   return true;
 }
 
@@ -326,14 +333,11 @@ bool Election::CheckLeadership() {
   const bool has_quorum = Happens(RareEvent::kLeadOn) ||
                           replication_.HasQuorum(timer_.campaign_timeout());
   if (has_quorum && !IsDiskStuck() && hard_.IsAdmitted()) return true;
-  if (!has_quorum) timer_.NoteLeaderGivenUp();
+  if (!has_quorum &&
+      node_.now - won_at_ < kShortTermTimeouts * timer_.campaign_timeout())
+    timer_.NoteFalseAlarm();
   StepDown();
   return false;
-}
-
-void Election::NoteLateAnswer(Term term, Effects& effects) {
-  if (term <= node_.term()) timer_.NoteLeaderAlive(term);
-  NoteTerm(term, effects);
 }
 
 }  // namespace distdb::raft

@@ -12,8 +12,8 @@
 //
 // A leader steps down when no majority answers (CheckQuorum), or when its disk is
 // stuck. It stays, up to a limit, while the others commit nothing without it:
-// their disks are no better, and it can still serve reads. If an answer comes
-// after all, the node's timeout backs off as a follower's does. Otherwise a link
+// their disks are no better, and it can still serve reads. If it loses its
+// quorum soon after it was elected, its timeout backs off. Otherwise a link
 // that is busy with what each new term resends would depose every leader.
 //
 // In a new cluster no disk is admitted (hard_state.h), so nobody could readmit
@@ -93,12 +93,10 @@ class Election {
 
   // The leader, before each heartbeat. Returns false if it has stepped down.
   bool CheckLeadership();
-  // A follower has answered in `term`, which this node does not lead, or no longer.
-  void NoteLateAnswer(Term term, Effects& effects);
 
   void Fields(auto& archive) {
     archive(heard_at_, served_at_, is_leader_full_, is_leader_ineffective_,
-            votes_, round_trip_, transfer_term_);
+            votes_, round_trip_, transfer_term_, won_at_);
   }
 
  private:
@@ -132,6 +130,7 @@ class Election {
   bool is_leader_full_ = false;
   bool is_leader_ineffective_ = false;
   NodeSet votes_;
+  Time won_at_;
   Duration round_trip_ = 0;
   Term transfer_term_ =
       0;  // The leader has asked this node to campaign for it.

@@ -20,6 +20,14 @@ TEST_F(SlowClusterTest, AVoteCountsForTheQuorumUntilTheFirstAcknowledgement) {
   EXPECT_EQ(replication_.Uncounted(), NodeSet::Of(NodeId(2)));
 }
 
+TEST_F(SlowClusterTest, APartitionOfASettledLeaderLengthensNoTimeout) {
+  Lead();
+  const Duration timeout = timer_.LeaderTimeout();
+  Pass(10 * timer_.campaign_timeout());
+  EXPECT_FALSE(election_.CheckLeadership());
+  EXPECT_EQ(timer_.LeaderTimeout(), timeout);
+}
+
 TEST_F(SlowClusterTest, ASuccessorGetsAsLongToWinAsTheLeaderNeeded) {
   const Duration needed = 4 * node_.config.raft.election_timeout;
   timer_.BackOffTo(needed);
