@@ -341,6 +341,22 @@ class AuthTest(unittest.TestCase):
             wait_for('a stale read', lambda: self.redis(
                 0, 'AUTH root root-pw', 'DISTDB.GET ann/a STALE')[1][0] != '-')
 
+    def test_a_revocation_at_the_end_of_a_survivors_log_admits_no_watch(self) -> None:
+        for mode, nodes in ('raft', 3), ('ordered', 4):
+            self.start(mode, nodes)
+            self.add_tenant('ann')
+            self.must('kv/put', key=encoded('ann/a'))
+            self.enable()
+            self.must('auth/user/revoke', name='ann', role='ann')
+            for node in range(nodes):
+                self.cluster.end(node, signal.SIGKILL)
+            self.cluster.start(0)
+            wait_for('a token', lambda: 'token' in self.call(
+                0, 'auth/authenticate', name='ann', password='ann-pw'))
+            answer = self.call(0, 'watch', self.token('ann'),
+                               create_request={'key': encoded('ann/a'), 'start_revision': 1})
+            self.assertEqual(answer.get('code'), 14, (mode, answer))
+
     def test_a_survivor_obeys_a_revocation_before_auth_disable(self) -> None:
         self.start('raft', 3)
         user = self.distdb('user', 'admin', '--rights=read,write,backup',

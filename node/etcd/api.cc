@@ -226,6 +226,11 @@ absl::Status EtcdApi::Dispatch(StreamId id, const User* user,
 }
 
 void EtcdApi::Serve(StreamId id, const User* user, service::Request&& request) {
+  // A watch passes no barrier, so the service would judge it by users that may be revoked.
+  if (std::holds_alternative<service::CreateWatch>(request)) {
+    if (const absl::Status may = options_.check_stale_read(); !may.ok())
+      return Finish(id, may);
+  }
   const EtcdCaller& client = Find(id)->caller;
   service::Caller caller{user, client.timeout};
   if (user == nullptr ? service_.ReplicatesUsers() : user->is_replicated) {

@@ -96,6 +96,10 @@ class EtcdApi : private service::Host {
     // Refuses a command that has not reached the replica yet.
     std::function<void(ClientId, RequestId)> cancel = [](ClientId, RequestId) {
     };
+    // Why this node cannot serve a read without a quorum's confirmation.
+    std::function<absl::Status()> check_stale_read = [] {
+      return absl::OkStatus();
+    };
     std::function<Time()> clock = EventLoop::ReadClock;
     std::function<uint64_t()> term;
     // See service::Host.

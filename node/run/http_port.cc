@@ -213,6 +213,7 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   etcd.admin.await = std::bind_front(&HttpPort::Await, this);
   etcd.submit = std::bind_front(&ClientBackend::Submit, &backend_);
   etcd.cancel = std::bind_front(&ClientBackend::Cancel, &backend_);
+  etcd.check_stale_read = [this] { return backend_.CheckStaleRead(); };
   etcd.term = [this] {
     const auto leads = local_.replica().replicator().Leads();
     return leads.has_value() ? leads->term : 0;

@@ -2,7 +2,7 @@
 // although some may have been acknowledged.
 //
 // A backup includes them. So if they change the users, clients are judged by the new ones, and get
-// no stale read, whose data is older than those users.
+// no stale read or new watch, whose data is older than those users.
 
 #ifndef DISTDB_NODE_RUN_UNCONFIRMED_TAIL_H_
 #define DISTDB_NODE_RUN_UNCONFIRMED_TAIL_H_
