@@ -62,6 +62,21 @@ size_t BytesAdded(const std::vector<Change>& changes) {
   return bytes;
 }
 
+// What the changes of a revision add to `history.bytes()`.
+size_t BytesOfRevision(const KeyHistory& history, Revision revision) {
+  const uint64_t first = history.FirstOf(revision);
+  const uint64_t end = history.FirstOf(revision + 1);
+  if (first == end) return 0;
+  const auto offset = [&](uint64_t number) {
+    return history.ChangeAt(number).offset;
+  };
+  const uint64_t end_offset =
+      end < history.end()
+          ? offset(end)
+          : offset(history.FirstOf(history.compacted())) + history.bytes();
+  return end_offset - offset(first);
+}
+
 }  // namespace
 
 size_t BytesAdded(const Command& command) {
@@ -169,8 +184,23 @@ uint64_t MemoryGate::RoomBeforeRelief(uint64_t used,
   return tightest.room();
 }
 
-std::optional<etcd::Request> MemoryGate::Relief(uint64_t used,
-                                                bool may_compact) const {
+bool MemoryGate::MustCompleteCompaction(bool has_full_peer) const {
+  constexpr size_t kLargeRevisionBytes = 64 << 10;
+  const bool refuses_writes = ShortOfDisk().has_value();
+  if (!refuses_writes && !has_full_peer) return false;
+  const KeyHistory& history = *store_->history();
+  // A full peer catches up only once the data has shrunk by an eighth.
+  const size_t worthwhile =
+      refuses_writes ? 0 : (store_->bytes() + history.bytes()) / 8;
+  // If the next revision is large, somebody may want to undo it, and this would never end.
+  return BytesOfRevision(history, history.compacted()) >
+             std::max(kLargeRevisionBytes, worthwhile) &&
+         BytesOfRevision(history, history.compacted() + 1) <=
+             kLargeRevisionBytes;
+}
+
+std::optional<etcd::Request> MemoryGate::Relief(uint64_t used, bool may_compact,
+                                                bool has_full_peer) const {
   const KeyHistory* const history = store_->history();
   if (history == nullptr) return std::nullopt;
   const MemoryOf tightest = Tightest(used);
@@ -180,15 +210,11 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used,
       percent.has_value() &&
       (tightest.percent() >= *percent || IsClusterShortOfDisk() ||
        ShortOfMemory(used).has_value());
-  // A client has compacted all that it can. It would need a write to free the last revision.
-  constexpr size_t kLargeRevisionBytes = 64 << 10;
-  const bool completes = ShortOfDisk().has_value() &&
-                         history->compacted() == history->now() &&
-                         history->bytes() > kLargeRevisionBytes;
-  if (!is_needed && !completes) return std::nullopt;
+  if (!is_needed && !MustCompleteCompaction(has_full_peer)) return std::nullopt;
   // The newer half stays, for watches that lag.
-  const Revision first = history->FirstWithin(history->bytes() / 2);
-  const bool skips = first >= history->now();
+  const Revision first = is_needed ? history->FirstWithin(history->bytes() / 2)
+                                   : history->compacted() + 1;
+  const bool skips = first >= history->now() + (is_needed ? 0 : 1);
   if (!may_compact) return etcd::Trim{skips ? history->now() + 1 : first};
   if (!skips) return etcd::Compact{static_cast<int64_t>(first)};
   // Compact keeps what the current revision has deleted. This skips a revision.

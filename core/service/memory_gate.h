@@ -17,7 +17,7 @@
 //
 // Where values stay in the write-ahead log, a nearly full disk is a shortage too. Deletes and
 // compactions still fit, and free it. But one such disk is a fault that the others tolerate: it
-// refuses writes at its own node only, and compacts nobody's history.
+// refuses writes at its own node only, and at most completes a client's compaction.
 //
 // What all nodes accept until they hear of each other goes beyond the limit, and so
 // do deletes, snapshots and the like: memory_limit.h says what is left for them.
@@ -113,9 +113,9 @@ class MemoryGate {
 
   // A log entry that frees history, where that has crowded out data. All replicas
   // apply it, so they stay equal whatever their own memory is. Without `may_compact` it is an
-  // etcd::Trim, which needs entry format 4.
-  std::optional<etcd::Request> Relief(uint64_t used,
-                                      bool may_compact = true) const;
+  // etcd::Trim, which needs entry format 4. `has_full_peer`: a peer's disk takes no writes.
+  std::optional<etcd::Request> Relief(uint64_t used, bool may_compact = true,
+                                      bool has_full_peer = false) const;
   // How much more memory may be used before that, or before writes are refused. Requires a history,
   // which is about to take `added_history` more of it.
   uint64_t RoomBeforeRelief(uint64_t used, size_t added_history) const;
@@ -145,6 +145,9 @@ class MemoryGate {
   // Whether those are more than the cluster tolerates.
   bool IsClusterShortOfDisk() const;
   std::optional<NodeId> ShortOfMemory(uint64_t used) const;
+  // A compaction keeps the values that its own revision has deleted. Whether a disk needs their
+  // space, so that the history should be compacted by one more revision.
+  bool MustCompleteCompaction(bool has_full_peer) const;
   // From how much memory in use the history is compacted, if at all, once it has grown so much.
   std::optional<uint64_t> ReliefPercent(size_t added_memory,
                                         uint64_t max) const;

@@ -214,6 +214,31 @@ TEST_F(FullStoreTest, WhatTheLastRevisionHasDeletedIsFreedToo) {
   EXPECT_EQ(store_.history()->bytes(), 0u);
 }
 
+TEST_F(FullStoreTest, AFullPeerCompletesACompactionAndLosesNoLargeRevision) {
+  const auto relief = [&](bool has_full_peer) {
+    return gate_.Relief(0, /*may_compact=*/false, has_full_peer);
+  };
+  const auto delete_and_compact = [&] {
+    for (const char* key : {"a", "b", "c", "keep"}) PutTenth(key);
+    Apply(etcd::DeleteRange{{"a", "d"}});
+    EXPECT_FALSE(relief(true).has_value()) << "nobody has compacted it";
+    Apply(etcd::Compact{static_cast<int64_t>(store_.history()->now())});
+    EXPECT_FALSE(relief(false).has_value());
+  };
+  for (const int later_writes : {0, 1, 3}) {
+    delete_and_compact();
+    const Revision compacted = store_.history()->compacted();
+    for (int i = 0; i < later_writes; ++i) Apply(etcd::Put{.key = "small"});
+    Apply(relief(true).value());
+    EXPECT_EQ(store_.history()->compacted(), compacted + 1);
+    EXPECT_LT(store_.history()->bytes(), kLarge / 10);
+    EXPECT_FALSE(relief(true).has_value());
+  }
+  delete_and_compact();
+  Apply(etcd::DeleteRange{{"keep", ""}});
+  EXPECT_FALSE(relief(true).has_value());
+}
+
 TEST_F(FullStoreTest, ADeleteIsKeptWhileMemoryIsFarFromFull) {
   for (const char* key : {"a", "b", "c", "d", "e", "f"}) PutTenth(key);
   Apply(etcd::DeleteRange{{"a", "z"}});

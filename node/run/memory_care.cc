@@ -145,12 +145,13 @@ void MemoryCare::Turn() {
   std::optional<etcd::Request> request;
   // What the last compaction has left may be enough, once it is freed.
   if (history->first() == history->FirstOf(history->compacted()))
-    request = gate_.Relief(used(), replica.EntryFormat() < kEntryFormat4);
+    request = gate_.Relief(used(), replica.EntryFormat() < kEntryFormat4,
+                           /*has_full_peer=*/!stalled_.empty());
   if (request.has_value()) {
     narrator_->Info(
         "memory",
         absl::StrCat("compacting the MVCC history of ", MiB(history->bytes()),
-                     gate_.ShortOfDisk().has_value()
+                     gate_.ShortOfDisk().has_value() || !stalled_.empty()
                          ? " to make room on disk"
                          : " to make room; raise memory_max to keep more"));
   } else if (may_compact && replica.EntryFormat() >= kEntryFormat2) {
