@@ -9,10 +9,10 @@
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
-#include <limits>
 #include <memory>
 #include <string>
 #include <utility>
@@ -219,12 +219,19 @@ absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket) {
   return EndpointBy(getsockname, socket);
 }
 
-Duration TimeSinceLastSend(int socket) {
+SendProgress SendProgressOf(int socket) {
+  // glibc's tcp_info ends before tcpi_bytes_acked, and the kernel's header conflicts with it.
+  constexpr size_t kBytesAckedOffset = 120;
+  char bytes[std::max(sizeof(tcp_info), kBytesAckedOffset + sizeof(uint64_t))] =
+      {};
+  socklen_t size = sizeof(bytes);
+  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, bytes, &size) != 0) return {};
   tcp_info info{};
-  socklen_t size = sizeof(info);
-  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
-    return std::numeric_limits<Duration>::max();
-  return Duration{info.tcpi_last_data_sent} * kMillisecond;
+  std::memcpy(&info, bytes, sizeof(info));
+  SendProgress progress{Duration{info.tcpi_last_data_sent} * kMillisecond};
+  std::memcpy(&progress.acknowledged_bytes, bytes + kBytesAckedOffset,
+              sizeof(uint64_t));
+  return progress;
 }
 
 size_t QueuedConnections(const UniqueFd& listener) {

@@ -14,6 +14,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <string>
 #include <vector>
 
@@ -66,9 +67,14 @@ inline std::string PeerHost(const UniqueFd& socket) {
 // This end.
 absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket);
 
-// Since TCP last sent data; the longest Duration if that is unknown. A socket buffers megabytes, so
-// a slow reader may take data steadily while no write succeeds.
-Duration TimeSinceLastSend(int socket);
+// What TCP knows of a reader. A socket buffers megabytes, so a slow reader may take data steadily
+// while no write succeeds. The defaults stand for unknown.
+struct SendProgress {
+  Duration idle =
+      std::numeric_limits<Duration>::max();  // Since data was last sent.
+  uint64_t acknowledged_bytes = 0;
+};
+SendProgress SendProgressOf(int socket);
 
 // How many connections wait to be accepted.
 size_t QueuedConnections(const UniqueFd& listener);

@@ -66,9 +66,7 @@ class HttpDoor::Guest final : private FdHandler {
     return stream_ == nullptr && loop_.now() >= came_at_ + kFullPatience &&
            !Has(socket_, POLLIN);
   }
-  Duration TimeSinceLastSend() const {
-    return distdb::TimeSinceLastSend(outside().get());
-  }
+  SendProgress Progress() const { return SendProgressOf(outside().get()); }
   // Whether the client has been sent all that is there for him.
   bool IsIdle() const {
     return out_.empty() && !(inside_.is_open() && Has(inside_, POLLIN));
@@ -142,7 +140,7 @@ void HttpDoor::Guest::LookAgainLater(Duration after) {
       loop_.AddTimer(loop_.now() + after, [this, taken = taken_bytes_] {
         const bool goes_on =
             inside_.is_open() &&
-            (taken_bytes_ > taken || TimeSinceLastSend() < door_.patience_ ||
+            (taken_bytes_ > taken || Progress().idle < door_.patience_ ||
              !Has(inside_, POLLHUP) || !door_.IsCrowded());
         if (!goes_on) return door_.Drop(id_);
         LookAgainLater(door_.patience_);
@@ -341,9 +339,10 @@ bool HttpDoor::MayShakeHands() {
   return ++handshake_steps_ <= kHandshakeStepsPerTurn;
 }
 
-Duration HttpDoor::TimeSinceLastSend(uint64_t guest) const {
+SendProgress HttpDoor::ProgressOf(uint64_t guest) const {
   const auto found = guests_.find(guest);
-  return found == guests_.end() ? 0 : found->second->TimeSinceLastSend();
+  return found == guests_.end() ? SendProgress{.idle = 0}
+                                : found->second->Progress();
 }
 
 bool HttpDoor::IsIdle() const {

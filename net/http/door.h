@@ -31,6 +31,7 @@
 #include "net/acceptor.h"
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"
+#include "net/socket.h"
 #include "net/stream.h"
 #include "net/tls/client_port.h"
 #include "net/unique_fd.h"
@@ -79,8 +80,8 @@ class HttpDoor {
   size_t AwaitedDescriptors() const {
     return acceptor_->Queued() * DescriptorsPerClient();
   }
-  // TimeSinceLastSend, for the TCP socket of Connection::guest; 0 if that is closed.
-  Duration TimeSinceLastSend(uint64_t guest) const;
+  // Of the TCP socket of Connection::guest. One that is closed is not idle.
+  SendProgress ProgressOf(uint64_t guest) const;
   // Closes that socket, without sending what the door still holds for it.
   void Drop(uint64_t guest);
   // Whether all that was said inside has left.

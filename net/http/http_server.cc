@@ -127,7 +127,8 @@ class Server final : public HttpServer, private FdHandler {
   size_t Unread(HttpId id) const override;
   size_t UnsentBytes() const override;
   size_t ResetStalled(size_t bytes, Duration timeout) override;
-  void CloseStalled(DescriptorUse use, size_t count, Duration timeout) override;
+  void CloseStalled(DescriptorUse use, size_t count, Duration timeout,
+                    Duration early_timeout) override;
   size_t AwaitedDescriptors() const override {
     return door_->AwaitedDescriptors();
   }
@@ -169,8 +170,8 @@ class Server final : public HttpServer, private FdHandler {
   // The library does not watch a suspended connection.
   void WatchForHangUp(Exchange& exchange);
   void Resume(Exchange& exchange);
-  // For how long its client has left a stream or a large answer unread.
-  std::optional<Duration> StallTime(const Exchange& exchange) const;
+  // Set if its client has left a stream or a large answer unread, for `idle`.
+  std::optional<SendProgress> StallOf(const Exchange& exchange) const;
   void Close(Exchange& exchange);
 
   EventLoop& loop_;
@@ -575,15 +576,17 @@ size_t Server::UnsentBytes() const {
   return bytes;
 }
 
-std::optional<Duration> Server::StallTime(const Exchange& exchange) const {
+std::optional<SendProgress> Server::StallOf(const Exchange& exchange) const {
   const Time since = exchange.stream != nullptr
                          ? exchange.stream->stalled_since()
                          : exchange.may_pause_since;
   if (since == kNever) return std::nullopt;
   const uint64_t guest = clients_.at(exchange.connection).guest;
-  return std::min(loop_.now() - since,
-                  guest == 0 ? TimeSinceLastSend(SocketOf(exchange.connection))
-                             : door_->TimeSinceLastSend(guest));
+  SendProgress stall = guest == 0
+                           ? SendProgressOf(SocketOf(exchange.connection))
+                           : door_->ProgressOf(guest);
+  stall.idle = std::min(stall.idle, loop_.now() - since);
+  return stall;
 }
 
 void Server::Close(Exchange& exchange) {
@@ -603,8 +606,8 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
     // A whole answer is not cut off for being slow.
     const Duration least =
         exchange->stream == nullptr ? kPatienceSeconds * kSecond : 0;
-    if (backlog == 0 || StallTime(*exchange) < std::max(timeout, least))
-      continue;
+    const auto stall = backlog == 0 ? std::nullopt : StallOf(*exchange);
+    if (!stall.has_value() || stall->idle < std::max(timeout, least)) continue;
     Close(*exchange);
     log_(
         "a client stopped reading a large response while others were waiting "
@@ -614,13 +617,17 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
   return bytes;
 }
 
-void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout) {
+void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
+                          Duration early_timeout) {
   if (count == 0) return;
   std::multimap<Duration, Exchange*, std::greater<>> stalled;
   for (const auto& [id, exchange] : exchanges_) {
     if (exchange->is_long != (use == DescriptorUse::kLongHttp)) continue;
-    if (const auto time = StallTime(*exchange); time >= timeout)
-      stalled.emplace(*time, exchange.get());
+    const std::optional<SendProgress> stall = StallOf(*exchange);
+    if (!stall.has_value()) continue;
+    const bool is_early = stall->acknowledged_bytes < kEarlyStallBytes;
+    if (stall->idle >= (is_early ? early_timeout : timeout))
+      stalled.emplace(stall->idle, exchange.get());
   }
   for (const auto& [time, exchange] : stalled) {
     if (count == 0) return;

@@ -238,14 +238,15 @@ TEST_P(HttpServerTest, OnlyAStalledStreamLosesItsMemoryOrItsDescriptors) {
     server_->Say(posts_[0].first, std::string(512 * kLongBacklogBytes, 'x'));
     Hear(paused, "xxx");
     server_->ResetStalled(SIZE_MAX, kPatience);
-    server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, kPatience);
-    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/2, 0);
+    server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, kPatience,
+                          kPatience);
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/2, 0, 0);
     server_->Flush();
     EXPECT_GT(server_->UnsentBytes(), 0u);
     if (lacks_memory) {
       server_->ResetStalled(SIZE_MAX, 0);
     } else {
-      server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, 0);
+      server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, 0, 0);
     }
     ASSERT_TRUE(Turn([&] { return server_->UnsentBytes() == 0; }));
     EXPECT_THAT(ended_, ::testing::ElementsAre(posts_[0].first));
@@ -453,7 +454,7 @@ TEST_P(HttpServerTest, TheLongestStallLosesItsDescriptorsFirstAndAtOnce) {
     };
     read_first();
     read_first();
-    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, 0);
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, 0, 0);
     ASSERT_TRUE(Turn([&] { return !ended_.empty(); }));
     read_first();
     EXPECT_THAT(ended_, ::testing::ElementsAre(posts_[1].first));
@@ -462,6 +463,23 @@ TEST_P(HttpServerTest, TheLongestStallLosesItsDescriptorsFirstAndAtOnce) {
         DescriptorBudget(budget_.total()).Available(DescriptorUse::kShortHttp) -
             (GetParam() == Speech::kTls ? HttpDoor::kTlsDescriptors : 1));
   }
+}
+
+TEST_P(HttpServerTest, OnlyAClientThatHasTakenLittleGetsTheEarlyTimeout) {
+  const std::string large(32 * 1024 * 1024, 'x');
+  std::vector<std::unique_ptr<Stream>> clients;
+  while (clients.size() < 2) {
+    clients.push_back(Say(Post("/range", "")));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
+    server_->Say(posts_.back().first, large);
+  }
+  for (size_t read = 0; read < 4 * HttpServer::kEarlyStallBytes;)
+    read += Hear(clients[0], "x").size();
+  server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/10, kPatience,
+                        /*early_timeout=*/0);
+  ASSERT_TRUE(Turn([&] { return !ended_.empty(); }));
+  EXPECT_THAT(ended_, ::testing::ElementsAre(posts_[1].first));
+  EXPECT_GT(server_->Unread(posts_[0].first), 0u);
 }
 
 TEST_P(HttpServerTest, AResponseThatTheSocketHoldsEndsWithoutAReader) {
@@ -485,14 +503,15 @@ TEST_P(HttpServerTest, AReaderIsNotStalledWhileItDrainsTheSocket) {
     Turn([&] { return loop_->now() > overdue; });
     // This is too little to make the server's socket writable.
     for (size_t read = 0; read < 512 * 1024;) read += Hear(client, "x").size();
-    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, kTimeout);
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, kTimeout,
+                          kTimeout);
     for (size_t read = 0; read < large.size() / 4;) {
       read += Hear(client, "x").size();
       ASSERT_TRUE(ended_.empty()) << is_stream;
     }
     EXPECT_TRUE(Turn([&] {
       server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1,
-                            kTimeout / 10);
+                            kTimeout / 10, kTimeout / 10);
       return ended_.size() == 1;
     }));
   }

@@ -397,7 +397,7 @@ void Session::Linger() {
 
 bool Session::IsStalled(Duration timeout) const {
   return stalled_since_ <= loop_->now() - timeout &&
-         TimeSinceLastSend(stream_->socket().get()) >= timeout;
+         SendProgressOf(stream_->socket().get()).idle >= timeout;
 }
 
 bool Session::GiveUpWhenStuck(Time since) {

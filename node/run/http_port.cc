@@ -158,10 +158,11 @@ void HttpPort::Reclaim() {
                                                    http_->AwaitedDescriptors());
   http_->CloseStalled(DescriptorUse::kShortHttp,
                       descriptors_.TakeDemandFor(DescriptorUse::kShortHttp),
+                      kStallTime,
                       blocks_accepts ? kBlockingStallTime : kStallTime);
   http_->CloseStalled(DescriptorUse::kLongHttp,
                       descriptors_.TakeDemandFor(DescriptorUse::kLongHttp),
-                      kStallTime);
+                      kStallTime, kStallTime);
   http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2),
                      kStallTime);
 }
