@@ -18,7 +18,7 @@ namespace {
 absl::Status WriteInputs(const std::string& folder) {
   if (folder.empty()) return absl::OkStatus();
   std::map<std::string, std::string> inputs;
-  for (const NodeProgram::Exchange& each : ExternalProgram()->Exchanges())
+  for (const NodeProgram::Exchange& each : ExternalProgram()->exchanges())
     inputs.try_emplace(each.node, NodeProgram::HelloEvent()).first->second +=
         each.event;
   std::error_code error;
