@@ -11,7 +11,7 @@
 namespace distdb::raft {
 namespace {
 
-// A quorum that has just voted, and falls silent within so many timeouts, is probably only slow.
+// After a longer term, late answers are those that TCP has held during a real partition.
 constexpr int kShortTermTimeouts = 4;
 
 }  // namespace
@@ -335,9 +335,14 @@ bool Election::CheckLeadership() {
   if (has_quorum && !IsDiskStuck() && hard_.IsAdmitted()) return true;
   if (!has_quorum &&
       node_.now - won_at_ < kShortTermTimeouts * timer_.campaign_timeout())
-    timer_.NoteFalseAlarm();
+    timer_.NoteLeaderGivenUp();
   StepDown();
   return false;
+}
+
+void Election::NoteLateAnswer(Term term, Effects& effects) {
+  if (term <= node_.term()) timer_.NoteLeaderAlive(term);
+  NoteTerm(term, effects);
 }
 
 }  // namespace distdb::raft

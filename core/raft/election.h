@@ -13,8 +13,9 @@
 // A leader steps down when no majority answers (CheckQuorum), or when its disk is
 // stuck. It stays, up to a limit, while the others commit nothing without it:
 // their disks are no better, and it can still serve reads. If it loses its
-// quorum soon after it was elected, its timeout backs off. Otherwise a link
-// that is busy with what each new term resends would depose every leader.
+// quorum soon after it was elected, and an answer then comes after all, its timeout
+// backs off. Otherwise a link that is busy with what each new term resends would
+// depose every leader.
 //
 // In a new cluster no disk is admitted (hard_state.h), so nobody could readmit
 // anybody. A blank node, with neither a term nor entries, admits itself once all
@@ -93,6 +94,8 @@ class Election {
 
   // The leader, before each heartbeat. Returns false if it has stepped down.
   bool CheckLeadership();
+  // A follower has answered in `term`, which this node does not lead, or no longer.
+  void NoteLateAnswer(Term term, Effects& effects);
 
   void Fields(auto& archive) {
     archive(heard_at_, served_at_, is_leader_full_, is_leader_ineffective_,

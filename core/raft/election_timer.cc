@@ -58,15 +58,11 @@ void ElectionTimer::BackOffTo(Duration timeout) {
   while (ElectionTimeout() < timeout && failures_ < kFailuresMax) ++failures_;
 }
 
-void ElectionTimer::NoteFalseAlarm() {
-  false_alarms_ = std::min(false_alarms_ + 1, kFalseAlarmsMax);
-  false_alarms_changed_at_ = node_.now;
-}
-
 void ElectionTimer::NoteLeaderAlive(Term term) {
   if (given_up_term_ != 0 && term <= given_up_term_) {
     given_up_term_ = 0;
-    NoteFalseAlarm();
+    false_alarms_ = std::min(false_alarms_ + 1, kFalseAlarmsMax);
+    false_alarms_changed_at_ = node_.now;
   } else if (false_alarms_ > 0 &&
              node_.now - false_alarms_changed_at_ >= kFalseAlarmDecay) {
     --false_alarms_;

@@ -2,8 +2,8 @@
 //
 // The timeout is randomized, and adapts to the network in two ways. It doubles
 // with each failed campaign, until a leader is heard. And it doubles when a leader
-// that was given up turns out to be alive, or when this node loses its quorum soon
-// after winning it; that decays by one step a minute.
+// that was given up turns out to be alive, or to have had a follower after all when
+// it stepped down; that decays by one step a minute.
 //
 // When an election is known to be needed, the timer *hurries*: the next few
 // attempts wait only about a heartbeat interval.
@@ -50,9 +50,7 @@ class ElectionTimer {
   void NoteVictory() { failures_ = 0; }
   void NoteLeaderFollowed() { failures_ = hurried_attempts_ = 0; }
   void NoteLeaderGivenUp() { given_up_term_ = node_.term(); }
-  // The timeout has proved too short.
-  void NoteFalseAlarm();
-  // A message has arrived from the leader of `term`, which may be over.
+  // A message has arrived from the leader of `term`, or an answer to it. The term may be over.
   void NoteLeaderAlive(Term term);
 
   void Fields(auto& archive) {

@@ -243,7 +243,7 @@ void Engine::HandleAnswer(NodeId from, const Message& message,
   const Digest& numbers = message.digest;
   const Term term = ReadNumbers<Taken>(numbers).term;
   if (!node_.IsLeader() || term != node_.term()) {
-    return election_.NoteTerm(term, effects);
+    return election_.NoteLateAnswer(term, effects);
   }
   if (message.kind == MessageKind::kAppended) {
     const auto match =

@@ -25,6 +25,7 @@ TEST_F(SlowClusterTest, APartitionOfASettledLeaderLengthensNoTimeout) {
   const Duration timeout = timer_.LeaderTimeout();
   Pass(10 * timer_.campaign_timeout());
   EXPECT_FALSE(election_.CheckLeadership());
+  election_.NoteLateAnswer(node_.term(), effects_);
   EXPECT_EQ(timer_.LeaderTimeout(), timeout);
 }
 
