@@ -21,8 +21,10 @@ void SnapshotSender::Send(NodeId to, Effects& effects) {
     // The follower that has stalled lets others go first.
     if (std::exchange(follower_, std::nullopt) == to) return;
   }
+  if (follower_ != to && IsRefused()) Cancel();
   if (follower_.has_value()) {
     if (follower_ != to) return;
+    first_retry_at_ = std::min(first_retry_at_, node_.now);
     // A part may be lost, or the final APPENDED, which any part elicits again.
     next_part_ = std::min(acknowledged_, snapshot_.records.size() - 1);
     return LoadParts(effects);
@@ -37,7 +39,14 @@ void SnapshotSender::Send(NodeId to, Effects& effects) {
   snapshot_ = latest;
   acknowledged_ = next_part_ = 0;
   progress_at_ = node_.now;
+  first_retry_at_ = kNever;
   LoadParts(effects);
+}
+
+// Each repetition counts as progress once the link has carried it, so the transfer never times out.
+bool SnapshotSender::IsRefused() const {
+  return acknowledged_ == 0 &&
+         first_retry_at_ <= node_.now - node_.config.resend_interval_max;
 }
 
 void SnapshotSender::LoadParts(Effects& effects) {
@@ -67,6 +76,7 @@ bool SnapshotSender::HandleTaken(NodeId from, Seq number, uint64_t parts,
   if (has_restarted && !latest.records.empty() &&
       latest.index > snapshot_.index)
     snapshot_ = latest;
+  if (has_restarted) first_retry_at_ = std::min(first_retry_at_, node_.now);
   acknowledged_ = parts;
   next_part_ = has_restarted ? 0 : std::max(next_part_, acknowledged_);
   LoadParts(effects);

@@ -5,7 +5,8 @@
 //
 // The parts are read back from the write-ahead log, for one follower at a time.
 // Meanwhile the engine keeps their records, and the entries after the snapshot.
-// A transfer that makes no progress gives way to the next one.
+// A transfer that makes no progress gives way to the next one. So does one whose
+// follower keeps ignoring the header or starting again, as on a full disk.
 //
 // Invariant: acknowledged parts are among the snapshot's parts.
 
@@ -60,11 +61,13 @@ class SnapshotSender {
   void Cancel() { follower_.reset(); }
 
   void Fields(auto& archive) {
-    archive(follower_, snapshot_, acknowledged_, next_part_, progress_at_);
+    archive(follower_, snapshot_, acknowledged_, next_part_, progress_at_,
+            first_retry_at_);
   }
 
  private:
   std::optional<uint32_t> PartOf(Token token) const;
+  bool IsRefused() const;
   void LoadParts(Effects& effects);
 
   const NodeState& node_;
@@ -74,6 +77,7 @@ class SnapshotSender {
   size_t acknowledged_ = 0;
   size_t next_part_ = 0;
   Time progress_at_;
+  Time first_retry_at_ = kNever;  // Of this transfer.
 };
 
 }  // namespace distdb::raft

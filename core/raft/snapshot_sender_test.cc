@@ -22,6 +22,30 @@ TEST_F(SnapshotSenderTest, ServesOneFollowerAtATimeStartingWithTheHeader) {
   EXPECT_TRUE(snapshotter_.latest().records.empty());
 }
 
+TEST_F(SnapshotSenderTest, OnlyAFollowerThatCannotTakeItGivesWayToAnother) {
+  snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}});
+  enum Follower { kIgnores, kStartsAgain, kIsSlow, kHasSlowLink };
+  for (const Follower follower :
+       {kIgnores, kStartsAgain, kIsSlow, kHasSlowLink}) {
+    sender_.Cancel();
+    sender_.Send(NodeId(1), effects_);
+    for (int i = 0; i < 3; ++i) {
+      if (follower == kStartsAgain || follower == kIsSlow)
+        sender_.HandleTaken(NodeId(1), Seq(1), 1, effects_);
+      if (follower == kStartsAgain)
+        sender_.HandleTaken(NodeId(1), Seq(1), 0, effects_);
+      if (follower == kIgnores || follower == kIsSlow)
+        sender_.Send(NodeId(1), effects_);
+      sender_.NoteProgress(NodeId(1));
+      Pass(node_.config.resend_interval_max / 2);
+    }
+    sender_.Send(NodeId(2), effects_);
+    EXPECT_EQ(sender_.HandleTaken(NodeId(2), Seq(1), 1, effects_),
+              follower == kIgnores || follower == kStartsAgain)
+        << follower;
+  }
+}
+
 TEST_F(SnapshotSenderTest, AFollowerThatStartsAgainGetsTheLatestSnapshot) {
   snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}});
   sender_.Send(NodeId(1), effects_);
