@@ -24,7 +24,7 @@ void SnapshotSender::Send(NodeId to, Effects& effects) {
   if (follower_ != to && IsRefused()) Cancel();
   if (follower_.has_value()) {
     if (follower_ != to) return;
-    first_retry_at_ = std::min(first_retry_at_, node_.now);
+    unanswered_since_ = std::min(unanswered_since_, node_.now);
     // A part may be lost, or the final APPENDED, which any part elicits again.
     next_part_ = std::min(acknowledged_, snapshot_.records.size() - 1);
     return LoadParts(effects);
@@ -39,14 +39,15 @@ void SnapshotSender::Send(NodeId to, Effects& effects) {
   snapshot_ = latest;
   acknowledged_ = next_part_ = 0;
   progress_at_ = node_.now;
-  first_retry_at_ = kNever;
+  unanswered_since_ = kNever;
+  has_failed_ = false;
   LoadParts(effects);
 }
 
 // Each repetition counts as progress once the link has carried it, so the transfer never times out.
 bool SnapshotSender::IsRefused() const {
-  return acknowledged_ == 0 &&
-         first_retry_at_ <= node_.now - node_.config.resend_interval_max;
+  return has_failed_ ||
+         unanswered_since_ <= node_.now - node_.config.resend_interval_max;
 }
 
 void SnapshotSender::LoadParts(Effects& effects) {
@@ -69,6 +70,7 @@ bool SnapshotSender::HandleTaken(NodeId from, Seq number, uint64_t parts,
     return false;
   }
   progress_at_ = node_.now;
+  unanswered_since_ = kNever;
   const bool has_restarted = parts == 0 && acknowledged_ > 0;
   if (parts <= acknowledged_ && !has_restarted) return false;
   // A follower that keeps failing, as on a full disk, would keep an old snapshot's values for ever.
@@ -76,7 +78,7 @@ bool SnapshotSender::HandleTaken(NodeId from, Seq number, uint64_t parts,
   if (has_restarted && !latest.records.empty() &&
       latest.index > snapshot_.index)
     snapshot_ = latest;
-  if (has_restarted) first_retry_at_ = std::min(first_retry_at_, node_.now);
+  has_failed_ |= has_restarted;
   acknowledged_ = parts;
   next_part_ = has_restarted ? 0 : std::max(next_part_, acknowledged_);
   LoadParts(effects);
@@ -96,6 +98,7 @@ Token SnapshotSender::RecordOfRun(NodeId peer, Index index, uint64_t run) {
       run >= snapshot_.records.size() - 1)
     return Token(0);
   progress_at_ = node_.now;
+  unanswered_since_ = kNever;
   return snapshot_.records[run + 1];
 }
 

@@ -6,7 +6,7 @@
 // The parts are read back from the write-ahead log, for one follower at a time.
 // Meanwhile the engine keeps their records, and the entries after the snapshot.
 // A transfer that makes no progress gives way to the next one. So does one whose
-// follower keeps ignoring the header or starting again, as on a full disk.
+// follower ignores repeated parts or starts again, as on a full disk.
 //
 // Invariant: acknowledged parts are among the snapshot's parts.
 
@@ -62,7 +62,7 @@ class SnapshotSender {
 
   void Fields(auto& archive) {
     archive(follower_, snapshot_, acknowledged_, next_part_, progress_at_,
-            first_retry_at_);
+            unanswered_since_, has_failed_);
   }
 
  private:
@@ -77,7 +77,8 @@ class SnapshotSender {
   size_t acknowledged_ = 0;
   size_t next_part_ = 0;
   Time progress_at_;
-  Time first_retry_at_ = kNever;  // Of this transfer.
+  Time unanswered_since_ = kNever;  // The first retry since the last answer.
+  bool has_failed_ = false;         // The follower has started again.
 };
 
 }  // namespace distdb::raft

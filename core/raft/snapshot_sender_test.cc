@@ -24,24 +24,25 @@ TEST_F(SnapshotSenderTest, ServesOneFollowerAtATimeStartingWithTheHeader) {
 
 TEST_F(SnapshotSenderTest, OnlyAFollowerThatCannotTakeItGivesWayToAnother) {
   snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}});
-  enum Follower { kIgnores, kStartsAgain, kIsSlow, kHasSlowLink };
+  enum Follower { kIgnores, kStops, kStartsAgain, kIsSlow, kHasSlowLink };
   for (const Follower follower :
-       {kIgnores, kStartsAgain, kIsSlow, kHasSlowLink}) {
+       {kIgnores, kStops, kStartsAgain, kIsSlow, kHasSlowLink}) {
     sender_.Cancel();
     sender_.Send(NodeId(1), effects_);
+    if (follower == kStops) sender_.HandleTaken(NodeId(1), Seq(1), 1, effects_);
     for (int i = 0; i < 3; ++i) {
       if (follower == kStartsAgain || follower == kIsSlow)
         sender_.HandleTaken(NodeId(1), Seq(1), 1, effects_);
       if (follower == kStartsAgain)
         sender_.HandleTaken(NodeId(1), Seq(1), 0, effects_);
-      if (follower == kIgnores || follower == kIsSlow)
+      if (follower != kStartsAgain && follower != kHasSlowLink)
         sender_.Send(NodeId(1), effects_);
       sender_.NoteProgress(NodeId(1));
       Pass(node_.config.resend_interval_max / 2);
     }
     sender_.Send(NodeId(2), effects_);
     EXPECT_EQ(sender_.HandleTaken(NodeId(2), Seq(1), 1, effects_),
-              follower == kIgnores || follower == kStartsAgain)
+              follower < kIsSlow)
         << follower;
   }
 }
