@@ -11,6 +11,8 @@ echo "== no false alarm: a vote counts although its node cuts that log in the sa
 "$sim" replay --mode=ordered --seed=32175 --corners=false | tail -1
 echo "== no false alarm: two faces that outbid each other's sessions do not use up the events"
 "$sim" replay --mode=ordered --seed=83203 --corners=false | tail -1
+echo "== no false alarm: a cluster that has grown needs more events"
+"$sim" replay --mode=ordered --changes --seed=62944369 | tail -1
 echo "== clusters of any size"
 "$sim" fuzz --mode=ordered --seeds=2500 --first_seed=1000
 echo "== no false alarm: the last digest of a checkpoint proves an equivocation"

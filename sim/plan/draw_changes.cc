@@ -196,6 +196,10 @@ void DrawAroundChanges(Drawer& draw) {
     }
   }
   DrawByzantineRoles(draw);
+  // The limit was set for the founders, and each write takes n^2 messages.
+  const auto founders = static_cast<uint64_t>(first.size());
+  const auto all = static_cast<uint64_t>((first | plan.joiners).size());
+  plan.events_max = plan.events_max * all * all / (founders * founders);
   const uint64_t count = draw.Choose(Decision::kHandOverCount, 4);
   for (uint64_t i = 0; i < count; ++i) {
     const auto at = draw.TimeBelow(Decision::kHandOverTime, i, draw.active);
