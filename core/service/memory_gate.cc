@@ -62,19 +62,13 @@ size_t BytesAdded(const std::vector<Change>& changes) {
   return bytes;
 }
 
-// What the changes of a revision add to `history.bytes()`.
-size_t BytesOfRevision(const KeyHistory& history, Revision revision) {
-  const uint64_t first = history.FirstOf(revision);
-  const uint64_t end = history.FirstOf(revision + 1);
-  if (first == end) return 0;
-  const auto offset = [&](uint64_t number) {
-    return history.ChangeAt(number).offset;
-  };
-  const uint64_t end_offset =
-      end < history.end()
-          ? offset(end)
-          : offset(history.FirstOf(history.compacted())) + history.bytes();
-  return end_offset - offset(first);
+// The entry that frees the changes before `revision`, which is at most now() + 1.
+etcd::Request CompactTo(const KeyHistory& history, Revision revision,
+                        bool may_compact) {
+  if (!may_compact) return etcd::Trim{revision};
+  // Compact keeps what the current revision has deleted. This skips a revision.
+  if (revision > history.now()) return etcd::Restore{.revision = revision};
+  return etcd::Compact{static_cast<int64_t>(revision)};
 }
 
 }  // namespace
@@ -184,19 +178,22 @@ uint64_t MemoryGate::RoomBeforeRelief(uint64_t used,
   return tightest.room();
 }
 
-bool MemoryGate::MustCompleteCompaction(bool has_full_peer) const {
+std::optional<etcd::Request> MemoryGate::CompleteCompaction(
+    bool may_compact, bool has_full_peer) const {
   constexpr size_t kLargeRevisionBytes = 64 << 10;
   const bool refuses_writes = ShortOfDisk().has_value();
-  if (!refuses_writes && !has_full_peer) return false;
+  if (!refuses_writes && !has_full_peer) return std::nullopt;
   const KeyHistory& history = *store_->history();
   // A full peer catches up only once the data has shrunk by an eighth.
   const size_t worthwhile =
       refuses_writes ? 0 : (store_->bytes() + history.bytes()) / 8;
+  const Revision next = history.compacted() + 1;
   // If the next revision is large, somebody may want to undo it, and this would never end.
-  return BytesOfRevision(history, history.compacted()) >
-             std::max(kLargeRevisionBytes, worthwhile) &&
-         BytesOfRevision(history, history.compacted() + 1) <=
-             kLargeRevisionBytes;
+  if (history.BytesOf(history.compacted()) <=
+          std::max(kLargeRevisionBytes, worthwhile) ||
+      history.BytesOf(next) > kLargeRevisionBytes)
+    return std::nullopt;
+  return CompactTo(history, next, may_compact);
 }
 
 std::optional<etcd::Request> MemoryGate::Relief(uint64_t used, bool may_compact,
@@ -210,15 +207,12 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used, bool may_compact,
       percent.has_value() &&
       (tightest.percent() >= *percent || IsClusterShortOfDisk() ||
        ShortOfMemory(used).has_value());
-  if (!is_needed && !MustCompleteCompaction(has_full_peer)) return std::nullopt;
-  // The newer half stays, for watches that lag.
-  const Revision first = is_needed ? history->FirstWithin(history->bytes() / 2)
-                                   : history->compacted() + 1;
-  const bool skips = first >= history->now() + (is_needed ? 0 : 1);
-  if (!may_compact) return etcd::Trim{skips ? history->now() + 1 : first};
-  if (!skips) return etcd::Compact{static_cast<int64_t>(first)};
-  // Compact keeps what the current revision has deleted. This skips a revision.
-  return etcd::Restore{.revision = history->now() + 1};
+  if (!is_needed) return CompleteCompaction(may_compact, has_full_peer);
+  // The newer half stays, for watches that lag, unless that is only the current revision.
+  const Revision first = history->FirstWithin(history->bytes() / 2);
+  return CompactTo(*history,
+                   first < history->now() ? first : history->now() + 1,
+                   may_compact);
 }
 
 std::optional<etcd::Request> MemoryGate::DefaultRetention(

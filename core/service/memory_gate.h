@@ -145,9 +145,10 @@ class MemoryGate {
   // Whether those are more than the cluster tolerates.
   bool IsClusterShortOfDisk() const;
   std::optional<NodeId> ShortOfMemory(uint64_t used) const;
-  // A compaction keeps the values that its own revision has deleted. Whether a disk needs their
-  // space, so that the history should be compacted by one more revision.
-  bool MustCompleteCompaction(bool has_full_peer) const;
+  // A compaction keeps the values that its own revision has deleted. If a disk needs their space,
+  // returns the entry that compacts one more revision.
+  std::optional<etcd::Request> CompleteCompaction(bool may_compact,
+                                                  bool has_full_peer) const;
   // From how much memory in use the history is compacted, if at all, once it has grown so much.
   std::optional<uint64_t> ReliefPercent(size_t added_memory,
                                         uint64_t max) const;

@@ -98,6 +98,10 @@ class KeyHistory {
   Revision intact() const { return intact_; }
   // Of the changes since the last compaction.
   size_t bytes() const { return end_offset_ - compacted_offset_; }
+  // What the changes of one such revision add to that.
+  size_t BytesOf(Revision revision) const {
+    return OffsetOf(revision + 1) - OffsetOf(revision);
+  }
   // The most that those changes take in a snapshot.
   size_t SnapshotBytes() const;
   // About the part of bytes() that is not stored values. All replicas must agree on it.
