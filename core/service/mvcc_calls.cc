@@ -167,8 +167,10 @@ void MvccCalls::Barrier(const Context& context, bool serializable,
 }
 
 bool MvccCalls::MustBeginHistory(const Context& context) const {
+  // In entry format 4, only a history shows which stored values a write reads.
   return !host_.status().HasHistory() &&
          (host_.status().FirstFormat() >= kEntryFormat2 ||
+          host_.status().Format() >= kEntryFormat4 ||
           context.account.has_value());
 }
 
@@ -225,9 +227,7 @@ void MvccCalls::Propose(const Context& context, const etcd::Request& request,
 }
 
 void MvccCalls::Handle(const Context& context, const etcd::Request& write) {
-  // Only a history shows which stored values a write reads.
-  if (MustBeginHistory(context) || (!host_.status().HasHistory() &&
-                                    host_.status().Format() >= kEntryFormat4)) {
+  if (MustBeginHistory(context)) {
     return Barrier(context, /*serializable=*/false,
                    [=, this](const StoreView&) { Handle(context, write); });
   }
