@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <cstring>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -219,27 +220,40 @@ absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket) {
   return EndpointBy(getsockname, socket);
 }
 
-SendProgress SendProgressOf(int socket) {
-  // glibc's tcp_info ends before tcpi_bytes_acked, and the kernel's header conflicts with it.
+namespace {
+
+// glibc's tcp_info ends before tcpi_bytes_acked, and the kernel's header conflicts with it.
+struct TcpInfo {
+  tcp_info known;
+  uint64_t bytes_acked;
+};
+
+std::optional<TcpInfo> TcpInfoOf(int socket) {
   constexpr size_t kBytesAckedOffset = 120;
   char bytes[std::max(sizeof(tcp_info), kBytesAckedOffset + sizeof(uint64_t))] =
       {};
   socklen_t size = sizeof(bytes);
-  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, bytes, &size) != 0) return {};
-  tcp_info info{};
-  std::memcpy(&info, bytes, sizeof(info));
-  SendProgress progress{Duration{info.tcpi_last_data_sent} * kMillisecond};
-  std::memcpy(&progress.acknowledged_bytes, bytes + kBytesAckedOffset,
-              sizeof(uint64_t));
-  return progress;
+  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, bytes, &size) != 0)
+    return std::nullopt;
+  TcpInfo info{};
+  std::memcpy(&info.known, bytes, sizeof(info.known));
+  std::memcpy(&info.bytes_acked, bytes + kBytesAckedOffset, sizeof(uint64_t));
+  return info;
+}
+
+}  // namespace
+
+SendProgress SendProgressOf(int socket) {
+  const std::optional<TcpInfo> info = TcpInfoOf(socket);
+  if (!info.has_value()) return {};
+  return {Duration{info->known.tcpi_last_data_sent} * kMillisecond,
+          info->bytes_acked};
 }
 
 size_t QueuedConnections(const UniqueFd& listener) {
-  tcp_info info{};
-  socklen_t size = sizeof(info);
   // For a listener, Linux reports the length of its accept queue in this field.
-  if (getsockopt(listener.get(), IPPROTO_TCP, TCP_INFO, &info, &size) == 0)
-    return info.tcpi_unacked;
+  if (const std::optional<TcpInfo> info = TcpInfoOf(listener.get()))
+    return info->known.tcpi_unacked;
   pollfd state{.fd = listener.get(), .events = POLLIN, .revents = 0};
   return poll(&state, 1, 0) == 1 ? 1 : 0;
 }
