@@ -44,10 +44,13 @@ absl::string_view Nearest(absl::string_view word,
   absl::string_view nearest;
   size_t least = std::max(word.size() / 2, size_t{1}) + 1;
   for (const absl::string_view candidate : candidates) {
-    // An abbreviation is as good as one slip.
+    // An abbreviation is as good as one slip, and so are letters in the wrong order.
     const bool begins = word.size() >= kAbbreviationMin &&
                         absl::StartsWithIgnoreCase(candidate, word);
-    const size_t distance = begins ? 1 : Distance(word, candidate);
+    const bool is_shuffled =
+        word != candidate && std::ranges::is_permutation(word, candidate);
+    const size_t distance =
+        begins || is_shuffled ? 1 : Distance(word, candidate);
     if (distance < least) {
       least = distance;
       nearest = candidate;

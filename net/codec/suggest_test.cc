@@ -9,6 +9,7 @@ TEST(SuggestTest, TheNearestWordIsASlipOrAnAbbreviation) {
   EXPECT_EQ(Nearest("nodez", {"name", "nodes", "mode"}), "nodes");
   EXPECT_EQ(Nearest("TOTALITY", {"Agreement", "Totality"}), "Totality");
   EXPECT_EQ(Nearest("agree", {"Agreement", "Totality"}), "Agreement");
+  EXPECT_EQ(Nearest("sned", {"step", "send"}), "send");
   EXPECT_EQ(Nearest("banana", {"name", "nodes", "mode"}), "");
 }
 

@@ -14,6 +14,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "net/codec/utf8.h"
 
@@ -124,15 +125,8 @@ std::string DescribeJsonString(const std::string& text) {
         return absl::ascii_isalnum(each) || each == '_' || each == '-';
       });
   if (is_word) return text;
-  std::string shown = absl::Utf8SafeCEscape(text);
-  // Terminals also obey the control characters from U+0080 to U+009F.
-  for (size_t at = 0; (at = shown.find('\xc2', at)) != shown.npos; ++at) {
-    const CodePoint point = ReadUtf8(absl::string_view(shown).substr(at));
-    if (point.bytes > 0 && point.value < 0xa0)
-      shown.replace(at, point.bytes,
-                    absl::StrCat("\\u00", absl::Hex(point.value)));
-  }
-  return absl::StrCat("\"", shown, "\"");
+  return absl::StrCat("\"", Printable(absl::Utf8SafeCEscape(text), SIZE_MAX),
+                      "\"");
 }
 
 std::string DescribeNestedJson(const JsonValue& value) {
@@ -220,6 +214,26 @@ std::string DescribeJson(const JsonValue& value) {
 std::string DescribeJsonText(absl::string_view text) {
   const absl::StatusOr<JsonValue> value = ParseJson(text);
   return value.ok() ? DescribeJson(*value) : absl::CEscape(text);
+}
+
+std::string Printable(absl::string_view text, size_t bytes_max) {
+  std::string shown;
+  while (!text.empty()) {
+    if (shown.size() >= bytes_max) return shown + "…";
+    const CodePoint point = ReadUtf8(text);
+    // XML has no place for the last two.
+    const bool is_control = point.value < 0x20 ||
+                            (point.value >= 0x7f && point.value < 0xa0) ||
+                            point.value == 0xfffe || point.value == 0xffff;
+    const size_t bytes = point.bytes == 0 || is_control ? 1 : point.bytes;
+    if (point.bytes == 0 || is_control) {
+      absl::StrAppendFormat(&shown, "\\x%02x", static_cast<uint8_t>(text[0]));
+    } else {
+      shown.append(text.data(), bytes);
+    }
+    text.remove_prefix(bytes);
+  }
+  return shown;
 }
 
 }  // namespace distdb::sim

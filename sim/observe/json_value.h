@@ -40,6 +40,9 @@ std::string DescribeJsonText(absl::string_view text);
 
 bool IsUtf8Text(absl::string_view text);
 
+// The start of a node's text, safe for a terminal and valid UTF-8.
+std::string Printable(absl::string_view text, size_t bytes_max = 200);
+
 }  // namespace distdb::sim
 
 #endif  // DISTDB_SIM_OBSERVE_JSON_VALUE_H_
