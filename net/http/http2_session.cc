@@ -40,6 +40,10 @@ constexpr absl::string_view kNarrowWindowFrame(
     "\0\0\6\4\0\0\0\0\0\0\4\0\0\x04\x00", 15);
 static_assert(Http2Session::kNarrowWindowBytes == 0x0400);
 
+// If a response ends before its request does, curl 7.88 then waits for one more frame. A reset
+// would do as well, but curl would report it as an error and drop the response.
+constexpr uint8_t kWakingPing[8] = {1};
+
 absl::string_view TextOf(const uint8_t* bytes, size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
 }
@@ -76,11 +80,12 @@ struct Http2Session::Callbacks {
                : NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
   }
 
-  static int OnFrame(nghttp2_session* /*session*/, const nghttp2_frame* frame,
+  static int OnFrame(nghttp2_session* session, const nghttp2_frame* frame,
                      void* own) {
     const nghttp2_frame_hd& head = frame->hd;
     Http2Session& self = *static_cast<Http2Session*>(own);
-    if (head.type == NGHTTP2_PING && (head.flags & NGHTTP2_FLAG_ACK) != 0)
+    if (head.type == NGHTTP2_PING && (head.flags & NGHTTP2_FLAG_ACK) != 0 &&
+        frame->ping.opaque_data[0] != kWakingPing[0])
       self.input_delay_.NotePong(self.loop_.now());
     if (head.type != NGHTTP2_HEADERS && head.type != NGHTTP2_DATA) return 0;
     // The library accepts streams until GOAWAY has left, although the client will repeat them.
@@ -90,8 +95,10 @@ struct Http2Session::Callbacks {
     }
     if (head.type == NGHTTP2_HEADERS)
       self.handler_.OnHeadersEnd(head.stream_id);
-    if ((head.flags & NGHTTP2_FLAG_END_STREAM) != 0)
-      self.handler_.OnHalfClose(head.stream_id);
+    if ((head.flags & NGHTTP2_FLAG_END_STREAM) == 0) return 0;
+    if (nghttp2_session_get_stream_local_close(session, head.stream_id) == 1)
+      nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, kWakingPing);
+    self.handler_.OnHalfClose(head.stream_id);
     return 0;
   }
 

@@ -230,6 +230,16 @@ class OwnFilesTest(unittest.TestCase):
         self.assertRegex(ask('/livez'), ' HTTP/2 200$')
         self.assertRegex(ask('/nothing'), ' HTTP/2 404$')
 
+    def test_curl_finishes_when_the_response_ends_before_its_upload(self) -> None:
+        self.start()
+        message = self.cluster.folder / 'message'
+        message.write_bytes(b'\0' + (10**6).to_bytes(4, 'big') + bytes(10**6))
+        output = run('curl', '--silent', '--include', '--noproxy', '*',
+                     '--cacert', self.pki / 'ca.crt', '--write-out', 'exit code %{exitcode}',
+                     '-H', 'Content-Type: application/grpc', '--data-binary', f'@{message}',
+                     f'https://{self.host}:{self.port + 200}/no.Such/Method')
+        self.assertRegex(output, '(?s)grpc-status: [1-9].*exit code 0$')
+
     def test_a_session_of_a_health_check_does_not_open_the_redis_port(self) -> None:
         self.start()
         tls = ssl.create_default_context(cafile=self.pki / 'ca.crt')
