@@ -127,7 +127,7 @@ class Server final : public HttpServer, private FdHandler {
   size_t Unread(HttpId id) const override;
   size_t UnsentBytes() const override;
   size_t ResetStalled(size_t bytes, Duration timeout) override;
-  void CloseStalled(DescriptorUse use, size_t count, Duration timeout,
+  bool CloseStalled(DescriptorUse use, size_t count, Duration timeout,
                     Duration early_timeout) override;
   size_t AwaitedDescriptors() const override {
     return door_->AwaitedDescriptors();
@@ -617,9 +617,9 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
   return bytes;
 }
 
-void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
+bool Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
                           Duration early_timeout) {
-  if (count == 0) return;
+  if (count == 0) return false;
   std::multimap<Duration, Exchange*, std::greater<>> stalled;
   for (const auto& [id, exchange] : exchanges_) {
     if (exchange->is_long != (use == DescriptorUse::kLongHttp)) continue;
@@ -630,7 +630,7 @@ void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
       stalled.emplace(stall->idle, exchange.get());
   }
   for (const auto& [time, exchange] : stalled) {
-    if (count == 0) return;
+    if (count == 0) break;
     log_(
         "a client stopped reading a response while others were waiting for a "
         "file descriptor, so its connection was closed");
@@ -638,6 +638,7 @@ void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
         std::min(count, clients_.at(exchange->connection).descriptors->count());
     Close(*exchange);
   }
+  return !stalled.empty();
 }
 
 bool Server::IsIdle() const {

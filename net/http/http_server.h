@@ -168,8 +168,8 @@ class HttpServer : public HttpReplies {
   virtual size_t ResetStalled(size_t bytes, Duration timeout) = 0;
   // Frees `count` descriptors of kShortHttp or kLongHttp, or as many as such answers hold. The
   // client that has stalled for longest loses its answer first. `early_timeout` applies instead
-  // to clients that have taken less than kEarlyStallBytes.
-  virtual void CloseStalled(DescriptorUse use, size_t count, Duration timeout,
+  // to clients that have taken less than kEarlyStallBytes. Returns whether it has closed any.
+  virtual bool CloseStalled(DescriptorUse use, size_t count, Duration timeout,
                             Duration early_timeout) = 0;
   // The descriptors that the connections in the accept queue lack.
   virtual size_t AwaitedDescriptors() const = 0;

@@ -38,9 +38,6 @@ namespace {
 constexpr Duration kAwaitInterval = 20 * kMillisecond;
 constexpr Duration kAwaitMax = 5 * kSecond;
 
-// While HTTP/1 ranges hold even the reserve of descriptors, health checks wait in the accept queue.
-constexpr Duration kBlockingStallTime = 2 * kSecond;
-
 // Responses that would otherwise fail may take half of the memory that a node leaves beside
 // memory_max (node/config/memory_limit.h).
 constexpr uint64_t kBufferedPercent = 150;
@@ -145,7 +142,6 @@ void HttpPort::TakeHttp2(Http2Connection connection) {
 
 void HttpPort::Reclaim() {
   using service::kStallTime;
-  reclaim_timer_ = loop_.AddTimer(loop_.now() + kSecond, [this] { Reclaim(); });
   Http2Server& http2 = etcd_grpc_->server();
   filled_since_ =
       DoResponsesFillMemory() ? std::min(filled_since_, loop_.now()) : kNever;
@@ -154,17 +150,21 @@ void HttpPort::Reclaim() {
       filled_since_ <= loop_.now() - kStallTime ? 0 : kStallTime;
   if (const size_t bytes = BytesToReclaim(); bytes > 0)
     http2.ResetStalled(http_->ResetStalled(bytes, patience), patience);
-  const bool blocks_accepts = !descriptors_.Admits(DescriptorUse::kShortHttp,
-                                                   http_->AwaitedDescriptors());
-  http_->CloseStalled(DescriptorUse::kShortHttp,
-                      descriptors_.TakeDemandFor(DescriptorUse::kShortHttp),
-                      kStallTime,
-                      blocks_accepts ? kBlockingStallTime : kStallTime);
+  const size_t awaited = http_->AwaitedDescriptors();
+  const bool blocks_accepts =
+      !descriptors_.Admits(DescriptorUse::kShortHttp, awaited);
+  const bool has_closed = http_->CloseStalled(
+      DescriptorUse::kShortHttp,
+      descriptors_.TakeDemandFor(DescriptorUse::kShortHttp), kStallTime,
+      blocks_accepts ? stall_timeout_.timeout() : kStallTime);
+  stall_timeout_.NoteSweep(blocks_accepts ? awaited : 0, has_closed);
   http_->CloseStalled(DescriptorUse::kLongHttp,
                       descriptors_.TakeDemandFor(DescriptorUse::kLongHttp),
                       kStallTime, kStallTime);
   http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2),
                      kStallTime);
+  reclaim_timer_ = loop_.AddTimer(loop_.now() + stall_timeout_.interval(),
+                                  [this] { Reclaim(); });
 }
 
 bool HttpPort::DoResponsesFillMemory() const {

@@ -14,6 +14,7 @@
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"
 #include "net/http/http_server.h"
+#include "net/http/stall_timeout.h"
 #include "net/tls/client_port.h"
 #include "net/unique_fd.h"
 #include "node/config/config.h"
@@ -102,7 +103,7 @@ class HttpPort {
   EtcdApi::Options EtcdOptions(bool is_on_loopback);
   HttpAnswer AnswerPage(const HttpRequest& request);
   void TakeHttp2(Http2Connection connection);
-  // Once a second, takes from stalled clients the memory or descriptors that others lack.
+  // At least once a second, takes from stalled clients the memory or descriptors that others lack.
   void Reclaim();
   size_t UnsentBytes() const {
     return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes();
@@ -134,6 +135,7 @@ class HttpPort {
   DescriptorBudget& descriptors_;
   int listener_ = -1;  // Owned by http_.
   TimerId reclaim_timer_;
+  StallTimeout stall_timeout_;
   Time filled_since_ = kNever;
   std::unique_ptr<EtcdApi> etcd_;
   std::unique_ptr<EtcdGateway> etcd_json_;
