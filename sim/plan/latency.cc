@@ -10,6 +10,7 @@
 #include "core/modes.h"
 #include "core/store/clocks.h"
 #include "core/store/log_clock.h"
+#include "sim/plan/changes.h"
 
 namespace distdb::sim {
 namespace {
@@ -19,7 +20,7 @@ Duration SyncLatency(const DiskPlan& disk) {
          2 * (disk.fsync_time + disk.fsync_jitter);
 }
 
-// Whether a majority of the nodes are correct and have clocks that agree after all jumps.
+// Whether a majority of the voters are correct and have clocks that agree after all jumps.
 bool MostClocksAgree(const Plan& plan) {
   std::vector<Duration> offsets = plan.wall_offset;
   for (const Action& action : plan.actions) {
@@ -27,12 +28,14 @@ bool MostClocksAgree(const Plan& plan) {
       offsets[jump->node.value()] += jump->by;
   }
   const NodeSet correct = plan.Returning();
+  // After a reconfiguration, any of the nodes may be the voters.
+  const int needed = HasChanges(plan) ? correct.size() : plan.nodes() / 2 + 1;
   for (const Duration earliest : offsets) {
     const NodeSet close = correct.Where([&](NodeId node) {
       const Duration ahead = offsets[node.value()] - earliest;
       return ahead >= 0 && ahead <= kClocksApartMax;
     });
-    if (2 * close.size() > plan.nodes()) return true;
+    if (close.size() >= needed) return true;
   }
   return false;
 }
