@@ -43,6 +43,10 @@ echo "== no false alarm: a barrier finds the empty key, and a hash reads a large
 echo "== no false alarm: before entry format 4, a leader orders an old request for readmission"
 "$sim" replay --mode=ordered --seed=62848703 | tail -1
 
+echo "== no false alarm: a node exits since no peer can send a value, and voters' clocks disagree"
+"$sim" replay --mode=ordered --changes --etcd --seed=62970529 | tail -1
+"$sim" replay --mode=ordered --changes --seed=62972953 | tail -1
+
 echo "== no false alarm: the checkers know who owns a restored lease"
 "$sim" replay --mode=ordered --changes --tamper --seed=24011054 | tail -1
 

@@ -12,6 +12,7 @@
 #include "core/little_endian.h"
 #include "core/log/log_recovery.h"
 #include "core/log/sync_mark.h"
+#include "sim/world/check_handler.h"
 
 namespace distdb::sim {
 namespace {
@@ -123,6 +124,7 @@ absl::Status ByteLog::Start(absl::Span<const Record> records, size_t discarded,
                      why.substr(0, why.find(';'))));
   }
   log_ = std::move(opened->log);
+  log_->values().SetExit([](const absl::Status&) { throw ValueLost(); });
   std::vector<Record>& found = opened->records;
   gone_ = records.size() - std::min(found.size(), records.size());
   for (Record& record : found) record.token = record.token + gone_;

@@ -22,6 +22,13 @@ struct CheckFailed : std::runtime_error {
   std::string where;  // "core/journal.h:70: size_ > 0".
 };
 
+// Thrown where a real node exits, because it needs a value that it cannot read.
+struct ValueLost : CheckFailed {
+  ValueLost()
+      : CheckFailed("the node exits, since it needs a damaged value",
+                    "ValueView::MustRead") {}
+};
+
 // For the whole process; call it once, before the first run.
 void InstallThrowingCheckHandler();
 

@@ -47,6 +47,7 @@ struct Host {
   Time synced_at{0};  // The last fsync was complete then.
   HeldBack<HeldMessage> held = {};
   OwedTick owed = {};
+  Time awaits_repair_since = kNever;  // By its own clock.
 
   // By peer: when this node is to hear what its clock shows. Empty: at once.
   std::vector<Time> hears_clock_at = {};

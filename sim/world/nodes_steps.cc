@@ -1,13 +1,16 @@
 // One step of a replica, and carrying out its effects: the duties of a driver
 // as event.h and effects.h state them.
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "core/message.h"
+#include "core/replica/apply_loop.h"
 #include "sim/plan/must_succeed.h"
+#include "sim/world/check_handler.h"
 #include "sim/world/nodes.h"
 #include "sim/world/value_damage.h"
 
@@ -40,10 +43,22 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
   if (has_effects_) effects_.Clear();
   effects_.discard_before = Token(0);
   stepping_ = node;
-  {
+  try {
     const ValueDamage::Scope damage(run_, *host.replica);
     host.replica->Step(event, effects_);
+  } catch (const ValueLost&) {
+    // Every copy may be damaged. A node that has waited long enough may exit, and is restarted.
+    if (host.awaits_repair_since >
+        host.owed.told() - ApplyLoop::kRepairPatience)
+      throw;
+    stepping_ = kNobody;
+    has_effects_ = true;
+    return CrashByChance(node, Crash::Kind::kProcess);
   }
+  host.awaits_repair_since =
+      host.replica->AwaitsRepair()
+          ? std::min(host.awaits_repair_since, host.owed.told())
+          : kNever;
   DISTDB_CHECK(effects_.next_deadline >= host.owed.told(),
                "a replica waits for nothing that has passed");
   stepping_ = kNobody;
