@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "core/log/header_repair.h"
 #include "core/log/log_reserve.h"
 
@@ -18,6 +18,7 @@ constexpr char kMarkDraftName[] = "log.synced.new";
 constexpr char kFormerLogName[] = "log";  // Of format 1.
 constexpr absl::string_view kFormerLogMagic = "distdblg";
 constexpr char kSegmentPrefix[] = "log-";
+constexpr char kRenamedSuffix[] = ".renamed";  // See RenewName.
 
 // `status` with the file's name before it and the mend after it.
 absl::Status Unusable(const Directory& directory, const std::string& name,
@@ -97,11 +98,19 @@ absl::StatusOr<Listing> ListLog(Directory& directory) {
       absl::Status removed = RemoveUnneeded(directory, name);
       if (!removed.ok()) return removed;
     }
-    if (absl::StartsWith(name, kSegmentPrefix) &&
-        absl::SimpleAtoi(name.substr(sizeof(kSegmentPrefix) - 1), &number) &&
-        name == SegmentName(number)) {
-      listing.segments.push_back(number);
+    const absl::string_view stem = absl::StripSuffix(name, kRenamedSuffix);
+    if (!absl::SimpleAtoi(absl::StripPrefix(stem, kSegmentPrefix), &number) ||
+        stem != SegmentName(number))
+      continue;
+    const bool is_there =
+        !listing.segments.empty() && listing.segments.back() == number;
+    if (stem != name) {
+      const absl::Status settled =
+          is_there ? RemoveUnneeded(directory, name)
+                   : directory.Rename(name, SegmentName(number));
+      if (!settled.ok()) return settled;
     }
+    if (!is_there) listing.segments.push_back(number);
   }
   std::sort(listing.segments.begin(), listing.segments.end());
   return listing;
@@ -293,17 +302,32 @@ uint64_t VouchedBytes(const RecoveredLog& log) {
              : 0;
 }
 
-// Without room to write the last segment again, the end of it has to be on disk
-// as it is. `full` is what there is to say otherwise.
-absl::Status KeepEnd(absl::string_view used, const RecoveredLog& log,
-                     const absl::Status& full) {
+// A failed sync may have dropped the name, so that only a new change of it makes it durable.
+// ListLog finishes this after a crash.
+absl::Status RenewName(Directory& directory, const std::string& name) {
+  const std::string other = name + kRenamedSuffix;
+  absl::Status status = directory.Rename(name, other);
+  if (status.ok()) status = directory.Rename(other, name);
+  return status.ok() ? directory.Sync() : status;
+}
+
+// Without room for a copy of the last segment, makes its end durable in place. Returns `full` if
+// that needs room too, or if a failed sync has lost a part.
+absl::Status KeepEnd(Directory& directory, absl::string_view used,
+                     const RecoveredLog& log, const absl::Status& full) {
   const uint64_t vouched = VouchedBytes(log);
-  if (vouched == 0) return full;
+  const absl::string_view end = used.substr(vouched);
+  File& file = *log.file;
   absl::Status status;
-  if (log.contents.torn_bytes > 0) status = log.file->Truncate(used.size());
-  if (status.ok()) status = log.file->Sync();
-  if (!status.ok()) return status;
-  return log.file->IsOnDisk(vouched, used.substr(vouched)) ? status : full;
+  if (log.contents.torn_bytes > 0) status = file.Truncate(used.size());
+  // Overwriting is not enough on ext4, but there the disk can be checked.
+  const bool can_check = file.CanBypassCache();
+  if (status.ok() && !can_check) status = file.Write(vouched, end);
+  if (status.ok()) status = file.Sync();
+  if (status.ok() && can_check && !file.IsOnDisk(vouched, end)) return full;
+  if (status.ok() && vouched == 0)
+    status = RenewName(directory, SegmentName(log.segments.back().number));
+  return absl::IsResourceExhausted(status) ? full : status;
 }
 
 // Writes the last segment again where the mark does not vouch for all of it,
@@ -324,7 +348,7 @@ absl::Status RenewEnd(Directory& directory, uint64_t segment_bytes,
                    SegmentFileBytes(segment_bytes, used.size()));
   });
   if (absl::IsResourceExhausted(status)) {
-    return KeepEnd(used, log,
+    return KeepEnd(directory, used, log,
                    absl::ResourceExhaustedError(absl::StrCat(
                        "this node cannot start until there is disk space to "
                        "rewrite the last segment of its write-ahead log: ",

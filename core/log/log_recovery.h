@@ -9,6 +9,7 @@
 // before it is vouched for, to a new file that takes the place of the old one;
 // a crash in the midst of that leaves either. (Writing it over itself would not
 // do: where room was only reserved, ext4 then does not note that it is in use.)
+// On a disk without room for that file, the segment is made durable in place.
 //
 // core/log/README.md says what the bytes mean, and why each order of steps here
 // leaves a valid log wherever a crash cuts it.

@@ -581,5 +581,38 @@ TEST_F(SegmentedLogTest, WithoutAnyRoomItIsOpenedIfAllOfItIsOnDisk) {
   EXPECT_EQ(records().value_or(0), 3u);
 }
 
+TEST_F(SegmentedLogTest, WithoutAnyRoomItIsOpenedRightAfterANewSegment) {
+  // The first start is killed after so many operations, or runs to its end.
+  for (uint64_t operations = 0; operations < 24; ++operations) {
+    for (const bool loses_name : {false, true}) {
+      Folder disk;
+      const auto open = [&] {
+        return SegmentedLog::Open(disk.NewDirectory(), kIdentity,
+                                  kSegmentBytes);
+      };
+      {
+        const SegmentedLog::Opened opened = open().value();
+        Commit(*opened.log, 1, "x");
+        opened.log->Add(RecordOf(2, std::string(2 * kSegmentBytes, 'y')));
+        ASSERT_TRUE(opened.log->Write().ok());
+        ASSERT_TRUE(opened.log->BeginSync(/*mark=*/false).ok());
+        if (loses_name) disk.FailSyncAfter(1);
+        ASSERT_EQ(opened.log->Sync().ok(), !loses_name);
+      }
+      disk.EndProcess();
+      disk.SetCapacity(disk.used());
+      disk.StopAfter(disk.operations() + operations);
+      open().status().IgnoreError();
+      disk.EndProcess();
+      for (int start = 0; start < 2; ++start) {
+        const absl::StatusOr<SegmentedLog::Opened> opened = open();
+        ASSERT_TRUE(opened.ok()) << operations << ": " << opened.status();
+        ASSERT_EQ(opened->records.size(), 2u) << operations;
+        disk.CutPowerBySector(LoseAll);
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace distdb
