@@ -12,6 +12,8 @@ namespace {
 // An unused window is given up after so many allowed latencies: other nodes may need the capacity.
 constexpr int kUnusedLatencies = 10;
 constexpr int kLateRoundsToShrink = 2;
+// Writes commit in groups, so a single round may miss most of the queue that it has waited for.
+constexpr int kUnqueuedRoundsToRise = 3;
 
 // A cluster is expected to commit at least so much in an election timeout, which is five targets.
 constexpr size_t kBytesPerTimeout = 256 * 1024;
@@ -51,10 +53,12 @@ void CongestionWindow::NoteRound(const Round& round, Time now) {
   const Duration if_idle = std::max(target_, 2 * round.latency + target_ / 4);
   const bool is_alone = round.other_bytes < kBytesMin;
   const bool may_rise = is_alone || !MayBeQueue(round, target_);
+  unqueued_rounds_ =
+      may_rise ? std::min(unqueued_rounds_ + 1, kUnqueuedRoundsToRise) : 0;
   if (if_idle < allowed_ || (!has_measured_ && may_rise)) {
     allowed_ = if_idle;
   } else if (late_rounds_ == kLateRoundsToShrink && round.latency > allowed_ &&
-             may_rise && IsNearlyIdle(round)) {
+             unqueued_rounds_ == kUnqueuedRoundsToRise && IsNearlyIdle(round)) {
     // In a still slower cluster this is a queue too, which must not double.
     allowed_ = is_alone ? if_idle : round.latency * 5 / 4;
   }
