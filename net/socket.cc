@@ -13,6 +13,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -222,38 +223,26 @@ absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket) {
 
 namespace {
 
-// glibc's tcp_info ends before tcpi_bytes_acked, and the kernel's header conflicts with it.
-struct TcpInfo {
-  tcp_info known;
-  uint64_t bytes_acked;
-};
-
-std::optional<TcpInfo> TcpInfoOf(int socket) {
-  constexpr size_t kBytesAckedOffset = 120;
-  char bytes[std::max(sizeof(tcp_info), kBytesAckedOffset + sizeof(uint64_t))] =
-      {};
-  socklen_t size = sizeof(bytes);
-  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, bytes, &size) != 0)
+std::optional<tcp_info> TcpInfoOf(int socket) {
+  tcp_info info{};
+  socklen_t size = sizeof(info);
+  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
     return std::nullopt;
-  TcpInfo info{};
-  std::memcpy(&info.known, bytes, sizeof(info.known));
-  std::memcpy(&info.bytes_acked, bytes + kBytesAckedOffset, sizeof(uint64_t));
   return info;
 }
 
 }  // namespace
 
-SendProgress SendProgressOf(int socket) {
-  const std::optional<TcpInfo> info = TcpInfoOf(socket);
-  if (!info.has_value()) return {};
-  return {Duration{info->known.tcpi_last_data_sent} * kMillisecond,
-          info->bytes_acked};
+Duration SendIdleTime(int socket) {
+  const std::optional<tcp_info> info = TcpInfoOf(socket);
+  return info.has_value() ? Duration{info->tcpi_last_data_sent} * kMillisecond
+                          : std::numeric_limits<Duration>::max();
 }
 
 size_t QueuedConnections(const UniqueFd& listener) {
   // For a listener, Linux reports the length of its accept queue in this field.
-  if (const std::optional<TcpInfo> info = TcpInfoOf(listener.get()))
-    return info->known.tcpi_unacked;
+  if (const std::optional<tcp_info> info = TcpInfoOf(listener.get()))
+    return info->tcpi_unacked;
   pollfd state{.fd = listener.get(), .events = POLLIN, .revents = 0};
   return poll(&state, 1, 0) == 1 ? 1 : 0;
 }

@@ -67,14 +67,9 @@ inline std::string PeerHost(const UniqueFd& socket) {
 // This end.
 absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket);
 
-// What TCP knows of a reader. A socket buffers megabytes, so a slow reader may take data steadily
-// while no write succeeds. The defaults stand for unknown.
-struct SendProgress {
-  Duration idle =
-      std::numeric_limits<Duration>::max();  // Since data was last sent.
-  uint64_t acknowledged_bytes = 0;
-};
-SendProgress SendProgressOf(int socket);
+// The time since TCP last sent data, or the longest Duration if that is unknown. A socket buffers
+// megabytes, so a slow reader may take data steadily while no write succeeds.
+Duration SendIdleTime(int socket);
 
 // How many connections wait to be accepted.
 size_t QueuedConnections(const UniqueFd& listener);

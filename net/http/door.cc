@@ -66,7 +66,7 @@ class HttpDoor::Guest final : private FdHandler {
     return stream_ == nullptr && loop_.now() >= came_at_ + kFullPatience &&
            !Has(socket_, POLLIN);
   }
-  SendProgress Progress() const { return SendProgressOf(outside().get()); }
+  Duration IdleTime() const { return SendIdleTime(outside().get()); }
   // Whether the client has been sent all that is there for him.
   bool IsIdle() const {
     return out_.empty() && !(inside_.is_open() && Has(inside_, POLLIN));
@@ -140,7 +140,7 @@ void HttpDoor::Guest::LookAgainLater(Duration after) {
       loop_.AddTimer(loop_.now() + after, [this, taken = taken_bytes_] {
         const bool goes_on =
             inside_.is_open() &&
-            (taken_bytes_ > taken || Progress().idle < door_.patience_ ||
+            (taken_bytes_ > taken || IdleTime() < door_.patience_ ||
              !Has(inside_, POLLHUP) || !door_.IsCrowded());
         if (!goes_on) return door_.Drop(id_);
         LookAgainLater(door_.patience_);
@@ -339,10 +339,9 @@ bool HttpDoor::MayShakeHands() {
   return ++handshake_steps_ <= kHandshakeStepsPerTurn;
 }
 
-SendProgress HttpDoor::ProgressOf(uint64_t guest) const {
+Duration HttpDoor::IdleTimeOf(uint64_t guest) const {
   const auto found = guests_.find(guest);
-  return found == guests_.end() ? SendProgress{.idle = 0}
-                                : found->second->Progress();
+  return found == guests_.end() ? 0 : found->second->IdleTime();
 }
 
 bool HttpDoor::IsIdle() const {
@@ -357,6 +356,7 @@ void HttpDoor::Update() {
     log_(
         "too many HTTP connections and TLS handshakes; new connections are "
         "queued: raise this node's limit of open files");
+  if (is_full) crowded_until_ = loop_.now() + kCrowdedPatience;
   acceptor_->SetFull(is_full);
   if (is_full && drop_timer_ == TimerId())
     drop_timer_ =

@@ -71,17 +71,19 @@ class HttpDoor {
   void SetLog(std::function<void(absl::string_view)> log) {
     log_ = std::move(log);
   }
+  // That includes a moment after it was full, while it takes the connections that have queued.
   bool IsCrowded() const {
-    return budget_.Available(DescriptorUse::kShortHttp) <
-           std::max(budget_.ReserveOf(DescriptorUse::kShortHttp) / 2,
-                    DescriptorsPerClient());
+    return loop_.now() < crowded_until_ ||
+           budget_.Available(DescriptorUse::kShortHttp) <
+               std::max(budget_.ReserveOf(DescriptorUse::kShortHttp) / 2,
+                        DescriptorsPerClient());
   }
   // The descriptors that the connections in the accept queue lack.
   size_t AwaitedDescriptors() const {
     return acceptor_->Queued() * DescriptorsPerClient();
   }
-  // Of the TCP socket of Connection::guest. One that is closed is not idle.
-  SendProgress ProgressOf(uint64_t guest) const;
+  // SendIdleTime of the TCP socket of Connection::guest. One that is closed is not idle.
+  Duration IdleTimeOf(uint64_t guest) const;
   // Closes that socket, without sending what the door still holds for it.
   void Drop(uint64_t guest);
   // Whether all that was said inside has left.
@@ -111,6 +113,7 @@ class HttpDoor {
   Time turn_;  // The last one with a handshake, and how many steps it has had.
   int handshake_steps_ = 0;
   TimerId drop_timer_;
+  Time crowded_until_;
   uint64_t last_guest_ = 0;
   std::map<uint64_t, std::unique_ptr<Guest>> guests_;
   std::unique_ptr<Acceptor> acceptor_;

@@ -72,7 +72,8 @@ struct Exchange {
   bool takes_chunks = false;
   bool is_post = false;
   bool is_long = false;  // A long POST that was admitted.
-  bool closes = false;   // The connection ends with the answer.
+  bool closes =
+      false;  // It came to a crowded port, so its connection ends with the answer.
   HttpPost post;
   size_t body_bytes_max = 0;  // Its Content-Length, if it has one.
   bool is_large = false;      // It has a share of the budget, or waits for one.
@@ -127,8 +128,9 @@ class Server final : public HttpServer, private FdHandler {
   size_t Unread(HttpId id) const override;
   size_t UnsentBytes() const override;
   size_t ResetStalled(size_t bytes, Duration timeout) override;
-  bool CloseStalled(DescriptorUse use, size_t count, Duration timeout,
-                    Duration early_timeout) override;
+  void CloseStalled(DescriptorUse use, size_t count, Duration timeout,
+                    Duration late_timeout) override;
+  bool AreMostStalled(Duration timeout) const override;
   size_t AwaitedDescriptors() const override {
     return door_->AwaitedDescriptors();
   }
@@ -170,8 +172,8 @@ class Server final : public HttpServer, private FdHandler {
   // The library does not watch a suspended connection.
   void WatchForHangUp(Exchange& exchange);
   void Resume(Exchange& exchange);
-  // Set if its client has left a stream or a large answer unread, for `idle`.
-  std::optional<SendProgress> StallOf(const Exchange& exchange) const;
+  // For how long its client has left a stream or a large answer unread, if it has.
+  std::optional<Duration> StallOf(const Exchange& exchange) const;
   void Close(Exchange& exchange);
 
   EventLoop& loop_;
@@ -338,6 +340,8 @@ MHD_Result Server::BeginStream(Exchange& exchange) {
   MHD_add_response_header(response, MHD_HTTP_HEADER_CONTENT_TYPE,
                           "application/json");
   MHD_add_response_header(response, MHD_HTTP_HEADER_CACHE_CONTROL, "no-store");
+  if (exchange.closes)
+    MHD_add_response_header(response, MHD_HTTP_HEADER_CONNECTION, "close");
   // nginx would otherwise hold back the events of a watch until its buffer is full.
   MHD_add_response_header(response, "X-Accel-Buffering", "no");
   const MHD_Result sent =
@@ -576,17 +580,15 @@ size_t Server::UnsentBytes() const {
   return bytes;
 }
 
-std::optional<SendProgress> Server::StallOf(const Exchange& exchange) const {
+std::optional<Duration> Server::StallOf(const Exchange& exchange) const {
   const Time since = exchange.stream != nullptr
                          ? exchange.stream->stalled_since()
                          : exchange.may_pause_since;
   if (since == kNever) return std::nullopt;
   const uint64_t guest = clients_.at(exchange.connection).guest;
-  SendProgress stall = guest == 0
-                           ? SendProgressOf(SocketOf(exchange.connection))
-                           : door_->ProgressOf(guest);
-  stall.idle = std::min(stall.idle, loop_.now() - since);
-  return stall;
+  const Duration idle = guest == 0 ? SendIdleTime(SocketOf(exchange.connection))
+                                   : door_->IdleTimeOf(guest);
+  return std::min(idle, loop_.now() - since);
 }
 
 void Server::Close(Exchange& exchange) {
@@ -607,7 +609,7 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
     const Duration least =
         exchange->stream == nullptr ? kPatienceSeconds * kSecond : 0;
     const auto stall = backlog == 0 ? std::nullopt : StallOf(*exchange);
-    if (!stall.has_value() || stall->idle < std::max(timeout, least)) continue;
+    if (!stall.has_value() || *stall < std::max(timeout, least)) continue;
     Close(*exchange);
     log_(
         "a client stopped reading a large response while others were waiting "
@@ -617,20 +619,18 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
   return bytes;
 }
 
-bool Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
-                          Duration early_timeout) {
-  if (count == 0) return false;
+void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
+                          Duration late_timeout) {
+  if (count == 0) return;
   std::multimap<Duration, Exchange*, std::greater<>> stalled;
   for (const auto& [id, exchange] : exchanges_) {
     if (exchange->is_long != (use == DescriptorUse::kLongHttp)) continue;
-    const std::optional<SendProgress> stall = StallOf(*exchange);
-    if (!stall.has_value()) continue;
-    const bool is_early = stall->acknowledged_bytes < kEarlyStallBytes;
-    if (stall->idle >= (is_early ? early_timeout : timeout))
-      stalled.emplace(stall->idle, exchange.get());
+    const std::optional<Duration> stall = StallOf(*exchange);
+    if (stall >= (exchange->closes ? late_timeout : timeout))
+      stalled.emplace(*stall, exchange.get());
   }
   for (const auto& [time, exchange] : stalled) {
-    if (count == 0) break;
+    if (count == 0) return;
     log_(
         "a client stopped reading a response while others were waiting for a "
         "file descriptor, so its connection was closed");
@@ -638,7 +638,14 @@ bool Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
         std::min(count, clients_.at(exchange->connection).descriptors->count());
     Close(*exchange);
   }
-  return !stalled.empty();
+}
+
+bool Server::AreMostStalled(Duration timeout) const {
+  int64_t majority = 0;
+  for (const auto& [id, exchange] : exchanges_) {
+    if (!exchange->is_long) majority += StallOf(*exchange) >= timeout ? 1 : -1;
+  }
+  return majority > 0;
 }
 
 bool Server::IsIdle() const {

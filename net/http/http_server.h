@@ -142,9 +142,6 @@ class HttpServer : public HttpReplies {
  public:
   static constexpr unsigned kPatienceSeconds = 10;
   static constexpr size_t kBodiesMax = 8;
-  // A receiver reopens its window in steps that grow with its buffer. One that has taken more than
-  // this may have a large buffer, and so seem stalled for seconds although it reads.
-  static constexpr uint64_t kEarlyStallBytes = 1024 * 1024;
 
   using Handler = std::function<HttpAnswer(const HttpRequest&)>;
 
@@ -167,10 +164,12 @@ class HttpServer : public HttpReplies {
   // up to `bytes`. Returns what is still missing.
   virtual size_t ResetStalled(size_t bytes, Duration timeout) = 0;
   // Frees `count` descriptors of kShortHttp or kLongHttp, or as many as such answers hold. The
-  // client that has stalled for longest loses its answer first. `early_timeout` applies instead
-  // to clients that have taken less than kEarlyStallBytes. Returns whether it has closed any.
-  virtual bool CloseStalled(DescriptorUse use, size_t count, Duration timeout,
-                            Duration early_timeout) = 0;
+  // client that has stalled for longest loses its answer first. `late_timeout` applies instead
+  // to requests that came while the port was crowded.
+  virtual void CloseStalled(DescriptorUse use, size_t count, Duration timeout,
+                            Duration late_timeout) = 0;
+  // Whether the clients of most short requests have read nothing for `timeout`.
+  virtual bool AreMostStalled(Duration timeout) const = 0;
   // The descriptors that the connections in the accept queue lack.
   virtual size_t AwaitedDescriptors() const = 0;
 

@@ -465,21 +465,49 @@ TEST_P(HttpServerTest, TheLongestStallLosesItsDescriptorsFirstAndAtOnce) {
   }
 }
 
-TEST_P(HttpServerTest, OnlyAClientThatHasTakenLittleGetsTheEarlyTimeout) {
-  const std::string large(32 * 1024 * 1024, 'x');
+TEST_P(HttpServerTest, OnlyRequestsThatCameToACrowdedPortGetTheLateTimeout) {
   std::vector<std::unique_ptr<Stream>> clients;
-  while (clients.size() < 2) {
+  while (budget_.Available(DescriptorUse::kShortHttp) >=
+         HttpDoor::kTlsDescriptors) {
     clients.push_back(Say(Post("/range", "")));
     ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
-    server_->Say(posts_.back().first, large);
   }
-  for (size_t read = 0; read < 4 * HttpServer::kEarlyStallBytes;)
-    read += Hear(clients[0], "x").size();
+  const std::string large(32 * 1024 * 1024, 'x');
+  server_->Say(posts_.front().first, large);
+  server_->Say(posts_.back().first, large);
+  // It does not matter how much a client has read before it stalls.
+  for (size_t read = 0; read < large.size() / 8;)
+    read += Hear(clients.back(), "x").size();
   server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/10, kPatience,
-                        /*early_timeout=*/0);
+                        /*late_timeout=*/0);
   ASSERT_TRUE(Turn([&] { return !ended_.empty(); }));
-  EXPECT_THAT(ended_, ::testing::ElementsAre(posts_[1].first));
-  EXPECT_GT(server_->Unread(posts_[0].first), 0u);
+  EXPECT_THAT(ended_, ::testing::ElementsAre(posts_.back().first));
+  EXPECT_GT(server_->Unread(posts_.front().first), 0u);
+}
+
+TEST_P(HttpServerTest, ACrowdedPortClosesTheConnectionAfterAStreamToo) {
+  std::vector<std::unique_ptr<Stream>> clients;
+  while (budget_.Available(DescriptorUse::kShortHttp) >=
+         HttpDoor::kTlsDescriptors) {
+    clients.push_back(Say(Post("/range", "")));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
+  }
+  server_->Say(posts_.back().first, "part");
+  EXPECT_THAT(Hear(clients.back(), "part"), HasSubstr("Connection: close"));
+}
+
+TEST_P(HttpServerTest, OneStalledClientAmongOthersIsNotMost) {
+  std::vector<std::unique_ptr<Stream>> clients;
+  while (clients.size() < 3) {
+    clients.push_back(Say(Post("/range", "")));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
+  }
+  const std::string large(32 * 1024 * 1024, 'x');
+  server_->Say(posts_[0].first, large);
+  EXPECT_FALSE(server_->AreMostStalled(0));
+  server_->Say(posts_[1].first, large);
+  EXPECT_TRUE(server_->AreMostStalled(0));
+  EXPECT_FALSE(server_->AreMostStalled(kPatience));
 }
 
 TEST_P(HttpServerTest, AResponseThatTheSocketHoldsEndsWithoutAReader) {

@@ -397,7 +397,7 @@ void Session::Linger() {
 
 bool Session::IsStalled(Duration timeout) const {
   return stalled_since_ <= loop_->now() - timeout &&
-         SendProgressOf(stream_->socket().get()).idle >= timeout;
+         SendIdleTime(stream_->socket().get()) >= timeout;
 }
 
 bool Session::GiveUpWhenStuck(Time since) {

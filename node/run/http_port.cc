@@ -38,6 +38,12 @@ namespace {
 constexpr Duration kAwaitInterval = 20 * kMillisecond;
 constexpr Duration kAwaitMax = 5 * kSecond;
 
+// While HTTP/1 ranges hold even the reserve of descriptors, health checks wait in the accept queue,
+// where they cannot overtake. So clients that came during the shortage get a shorter timeout. It
+// halves while most clients are stalled, or such clients could arrive faster than they are closed.
+constexpr Duration kLateStallTimeMax = 2 * kSecond;
+constexpr Duration kLateStallTimeMin = kLateStallTimeMax / 8;
+
 // Responses that would otherwise fail may take half of the memory that a node leaves beside
 // memory_max (node/config/memory_limit.h).
 constexpr uint64_t kBufferedPercent = 150;
@@ -150,21 +156,25 @@ void HttpPort::Reclaim() {
       filled_since_ <= loop_.now() - kStallTime ? 0 : kStallTime;
   if (const size_t bytes = BytesToReclaim(); bytes > 0)
     http2.ResetStalled(http_->ResetStalled(bytes, patience), patience);
-  const size_t awaited = http_->AwaitedDescriptors();
-  const bool blocks_accepts =
-      !descriptors_.Admits(DescriptorUse::kShortHttp, awaited);
-  const bool has_closed = http_->CloseStalled(
-      DescriptorUse::kShortHttp,
-      descriptors_.TakeDemandFor(DescriptorUse::kShortHttp), kStallTime,
-      blocks_accepts ? stall_timeout_.timeout() : kStallTime);
-  stall_timeout_.NoteSweep(blocks_accepts ? awaited : 0, has_closed);
+  const bool blocks_accepts = !descriptors_.Admits(DescriptorUse::kShortHttp,
+                                                   http_->AwaitedDescriptors());
+  const bool are_most_stalled =
+      blocks_accepts && http_->AreMostStalled(late_stall_time_ / 2);
+  http_->CloseStalled(DescriptorUse::kShortHttp,
+                      descriptors_.TakeDemandFor(DescriptorUse::kShortHttp),
+                      kStallTime,
+                      blocks_accepts ? late_stall_time_ : kStallTime);
+  if (are_most_stalled) late_stall_time_ /= 2;
+  if (!blocks_accepts) late_stall_time_ *= 2;
+  late_stall_time_ =
+      std::clamp(late_stall_time_, kLateStallTimeMin, kLateStallTimeMax);
   http_->CloseStalled(DescriptorUse::kLongHttp,
                       descriptors_.TakeDemandFor(DescriptorUse::kLongHttp),
                       kStallTime, kStallTime);
   http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2),
                      kStallTime);
-  reclaim_timer_ = loop_.AddTimer(loop_.now() + stall_timeout_.interval(),
-                                  [this] { Reclaim(); });
+  reclaim_timer_ =
+      loop_.AddTimer(loop_.now() + late_stall_time_ / 2, [this] { Reclaim(); });
 }
 
 bool HttpPort::DoResponsesFillMemory() const {

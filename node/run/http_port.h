@@ -10,11 +10,11 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/service/stall.h"
 #include "core/types.h"
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"
 #include "net/http/http_server.h"
-#include "net/http/stall_timeout.h"
 #include "net/tls/client_port.h"
 #include "net/unique_fd.h"
 #include "node/config/config.h"
@@ -135,7 +135,7 @@ class HttpPort {
   DescriptorBudget& descriptors_;
   int listener_ = -1;  // Owned by http_.
   TimerId reclaim_timer_;
-  StallTimeout stall_timeout_;
+  Duration late_stall_time_ = service::kStallTime;  // Reclaim adapts it.
   Time filled_since_ = kNever;
   std::unique_ptr<EtcdApi> etcd_;
   std::unique_ptr<EtcdGateway> etcd_json_;
