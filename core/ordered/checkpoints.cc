@@ -26,12 +26,26 @@ namespace {
 constexpr int kOptionalRank = -1;
 constexpr int kMandatoryRank = 64;
 
+// A full disk has reserved room for one checkpoint. If the others have deleted most data since,
+// this node's own may not fit, and would use up the room for theirs.
+bool PrefersTransfer(const NodeState& node, const Attestations& attestations) {
+  const SnapshotWriter& writer = node.wal.snapshots();
+  const Attestation* const best =
+      writer.IsMakingRoom() ? attestations.FindBest() : nullptr;
+  if (best == nullptr) return false;
+  const std::optional<State> state =
+      ReadState(best->state.bytes(), node.config.nodes);
+  return state.has_value() && state->size.has_value() &&
+         *state->size < writer.BytesMax() / 2;
+}
+
 }  // namespace
 
 bool Checkpoints::CanStart(bool soon) const {
   return (writer_.MayBegin() || (soon && writer_.IsSettling())) &&
          !transfer_.IsVerified() && !node_.configuration.IsJoining() &&
-         !node_.configuration.pending().has_value();
+         !node_.configuration.pending().has_value() &&
+         (is_due_ || !PrefersTransfer(node_, attestations_));
 }
 
 void Checkpoints::NoteApplied(const Entry& entry, uint64_t bytes_before) {
@@ -124,6 +138,9 @@ void Checkpoints::FreeSpace(bool is_short) {
 
 void Checkpoints::MaybeStart(Effects& effects) {
   requests_.MaybePropose(effects);
+  if (rank_ == kOptionalRank && !transfer_.IsWriting() &&
+      PrefersTransfer(node_, attestations_))
+    Abort();
   if ((!is_due_ && !writer_.IsOverdue()) || !CanStart()) return;
   const Configuration& configuration = node_.configuration;
   State state{.place = log_.chain().PlaceAt(log_.applied_index()),

@@ -65,5 +65,32 @@ TEST_F(CheckpointsTest, OnAFullDiskOneIsGivenUpOnceMostOfItsStateIsDeleted) {
   EXPECT_TRUE(writer.IsMakingRoom());
 }
 
+TEST_F(CheckpointsTest, AFullDiskKeepsItsReserveForAMuchSmallerLaterOne) {
+  SnapshotWriter& writer = node_.wal.snapshots();
+  const auto attest = [&](int voter, Index index, uint64_t bytes) {
+    State state{.place = {.index = index}, .sessions = log_.applied_sessions()};
+    state.size = bytes;
+    attestations_.Add(NodeId(voter), {index, 1, Payload(WriteState(state))});
+    checkpoints_.MaybeStart(effects_);
+  };
+  checkpoints_.NoteStateBytes(1'000'000);
+  writer.Want();
+  checkpoints_.MaybeStart(effects_);
+  writer.Refuse(node_.wal.journal().FirstPending(), node_.now);
+  attest(1, 5, 900'000);
+  attest(2, 5, 900'000);
+  attest(1, 6, 100'000);  // One voter alone may be Byzantine.
+  ASSERT_TRUE(writer.is_under_way());
+  attest(2, 6, 100'000);
+  EXPECT_FALSE(writer.is_under_way());
+
+  node_.wal.Tick(node_.wal.journal().NextDeadline(), effects_);
+  Sync();
+  ASSERT_TRUE(writer.IsOverdue());
+  EXPECT_FALSE(checkpoints_.IsOverdue());
+  attestations_.Clear();
+  EXPECT_TRUE(checkpoints_.IsOverdue());
+}
+
 }  // namespace
 }  // namespace distdb::ordered
