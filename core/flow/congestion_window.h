@@ -10,9 +10,9 @@
 // round has used only up to the node's share of that rate.
 //
 // The allowed latency is the target, or about twice the idle cluster's latency if that is more.
-// Any quick round lowers it. It rises only if writes are repeatedly late although all nodes together
-// have next to nothing in flight. Otherwise each node would take the others' queue for the idle
-// latency.
+// Any quick round lowers it. It rises only if writes are repeatedly late although all nodes
+// together have next to nothing in flight. Otherwise each node would take the others' queue for the
+// idle latency.
 //
 // A node whose writes take longer than the others' would be crowded out. So a window never shrinks
 // below the node's share of what the whole cluster has committed in the round.
