@@ -216,6 +216,7 @@ void MembersCommand::Draft() {
   if (!folder_.contains(id) || !folder_.at(id).is_draft) {
     DiscardKey();
     folder_[id] = {.key = Machines::NewKey(change_.node)};
+    drafted_ = command_->listing().OthersThan(id);
   }
   command_->HandleDraft(Machine{.key = folder_.at(id).key});
 }
@@ -233,9 +234,11 @@ void MembersCommand::Place() {
   membership::UnfinishedNode& files = folder_.at(command_->request().number);
   if (std::exchange(files.is_draft, false)) {
     files.listed_in = command_->listing().number;
-    // The machine gets members.current, which overrides the members of an old draft.
-    machines_.WriteFiles(change_.node, command_->listing().OthersThan(
-                                           command_->request().number));
+    // The machine gets members.current, which overrides the members of an old draft. Mode raft
+    // must also work without that file.
+    if (run_.plan.config.mode == Mode::kOrdered)
+      drafted_ = command_->listing().OthersThan(command_->request().number);
+    machines_.WriteFiles(change_.node, drafted_);
   }
   command_->HandleResult(absl::OkStatus());
 }

@@ -71,6 +71,7 @@ class MembersCommand {
   std::optional<Members> pretended_;  // For Lie::kFalseSuccess.
   std::unique_ptr<Command> command_;
   std::map<uint32_t, membership::UnfinishedNode> folder_;
+  membership::Roster drafted_;
   int requests_ = 0;
   bool was_proposed_ = false;
   std::set<Command::Step> interrupted_after_;
