@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "core/modes.h"
 #include "node/sim/connections.h"
 #include "node/sim/operator.h"
 
@@ -95,6 +96,16 @@ void EpochChanges::Prepare(Act act) {
   }
   if (!is_dead) return;
   std::erase(change_.members, change_.leaver);
+  // A cluster that tolerates no fault is founded by all members. Without one of them, the others
+  // could not tell a first start from the loss of their disks.
+  if (RowOf(plan_.mode).faults_max(std::ssize(change_.members) + 1) == 0) {
+    for (const Node* const node : change_.members) {
+      Persist(plan_, [&] {
+        return StatusOf(RedisConnection(node->access).Call({"GET", "note"}))
+            .ok();
+      });
+    }
+  }
   Retire(*change_.leaver);
 }
 
