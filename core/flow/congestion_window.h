@@ -60,8 +60,8 @@ class CongestionWindow {
   Duration allowed_ = target_;
   bool has_measured_ = false;
   int late_rounds_ = 0;  // In a row.
-  int unqueued_rounds_ =
-      0;          // In a row, with too few bytes to explain their latency.
+  // In a row, with too few bytes to explain their latency.
+  int unqueued_rounds_ = 0;
   Time used_at_;  // When a round last confirmed the whole window.
 };
 
