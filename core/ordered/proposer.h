@@ -105,6 +105,7 @@ class Proposer {
   std::deque<std::pair<Seq, Time>> renewals_;
   // The leader orders one opening of an origin at a time, or they could fill the window. The
   // highest one waits here, and then supersedes any other that a follower is timing.
+  // It also waits for room in the window, which held writes would otherwise always take first.
   std::map<NodeId, Entry> openings_;
   Seq last_renewal_;
   Seq broadcast_seq_;

@@ -266,6 +266,25 @@ TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
   EXPECT_EQ(log_.last_index() - log_.applied_index(), share);
 }
 
+TEST_F(OpenSessionsTest, AnOpeningTakesTheFirstRoomInAFullWindow) {
+  UseFormat4();
+  Entry write = OwnWrite();
+  write.payload = Payload(std::string(1 << 20, 'x'));
+  Lead();
+  const Index start = log_.last_index();
+  for (uint64_t seq = 1; !normal_case_.IsWindowFull(); ++seq)
+    log_.Append(OfNode3(write, seq), /*record=*/0);
+  const Index full = log_.last_index();
+  held_.Add(write);
+  proposer_.HandleProposal(NodeId(3), node_.view(), Opening(2), effects_);
+  proposer_.AdvanceHeld(effects_);
+  ASSERT_EQ(log_.last_index(), full);
+  log_.Commit(start + 1, CommitReason::kQuorum);
+  proposer_.AdvanceHeld(effects_);
+  ASSERT_GT(log_.last_index(), full);
+  EXPECT_FALSE(log_.entries().At(full + 1).IsWrite());
+}
+
 TEST_F(OpenSessionsTest, AWriteDoesNotWaitBehindAnotherOriginsWholeWindow) {
   UseFormat4();
   Entry large = OwnWrite();
