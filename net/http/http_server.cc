@@ -643,7 +643,8 @@ void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
 bool Server::AreMostStalled(Duration timeout) const {
   int64_t majority = 0;
   for (const auto& [id, exchange] : exchanges_) {
-    if (!exchange->is_long) majority += StallOf(*exchange) >= timeout ? 1 : -1;
+    if (!exchange->is_long && exchange->closes)
+      majority += StallOf(*exchange) >= timeout ? 1 : -1;
   }
   return majority > 0;
 }

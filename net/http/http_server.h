@@ -168,7 +168,7 @@ class HttpServer : public HttpReplies {
   // to requests that came while the port was crowded.
   virtual void CloseStalled(DescriptorUse use, size_t count, Duration timeout,
                             Duration late_timeout) = 0;
-  // Whether the clients of most short requests have read nothing for `timeout`.
+  // Whether most clients to which that `late_timeout` applies have read nothing for `timeout`.
   virtual bool AreMostStalled(Duration timeout) const = 0;
   // The descriptors that the connections in the accept queue lack.
   virtual size_t AwaitedDescriptors() const = 0;

@@ -496,16 +496,18 @@ TEST_P(HttpServerTest, ACrowdedPortClosesTheConnectionAfterAStreamToo) {
   EXPECT_THAT(Hear(clients.back(), "part"), HasSubstr("Connection: close"));
 }
 
-TEST_P(HttpServerTest, OneStalledClientAmongOthersIsNotMost) {
+TEST_P(HttpServerTest, OnlyLateClientsCountTowardsMostBeingStalled) {
   std::vector<std::unique_ptr<Stream>> clients;
-  while (clients.size() < 3) {
+  while (budget_.Available(DescriptorUse::kShortHttp) >=
+         HttpDoor::kTlsDescriptors) {
     clients.push_back(Say(Post("/range", "")));
     ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
   }
   const std::string large(32 * 1024 * 1024, 'x');
-  server_->Say(posts_[0].first, large);
+  server_->Say(posts_.front().first, large);
   EXPECT_FALSE(server_->AreMostStalled(0));
-  server_->Say(posts_[1].first, large);
+  for (size_t i = posts_.size() * 2 / 3; i < posts_.size(); ++i)
+    server_->Say(posts_[i].first, large);
   EXPECT_TRUE(server_->AreMostStalled(0));
   EXPECT_FALSE(server_->AreMostStalled(kPatience));
 }
