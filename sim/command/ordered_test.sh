@@ -47,6 +47,9 @@ echo "== no false alarm: a node exits since no peer can send a value, and voters
 "$sim" replay --mode=ordered --changes --etcd --seed=62970529 | tail -1
 "$sim" replay --mode=ordered --changes --seed=62972953 | tail -1
 
+echo "== no false alarm: a partition outlasts a node's wait for a damaged value"
+"$sim" replay --mode=raft --etcd --seed=63010323 | tail -1
+
 echo "== no false alarm: the voters change between a new node's draft and its addition"
 "$sim" replay --mode=ordered --changes --etcd --seed=62997975 | tail -1
 
