@@ -45,8 +45,6 @@ class File {
   // Whether these bytes are on disk, whatever the system has in memory. False
   // also where the file system has no way to tell.
   virtual bool IsOnDisk(uint64_t offset, absl::string_view bytes) const = 0;
-  // Whether it has such a way.
-  virtual bool CanBypassCache() const { return true; }
   virtual absl::Status Write(uint64_t offset, absl::string_view bytes) = 0;
   // Takes room for so many bytes in all, which read as zeros until written.
   // Where the system cannot, only makes the file as long.

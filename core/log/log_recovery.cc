@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "core/log/header_repair.h"
 #include "core/log/log_reserve.h"
+#include "core/log/unfinished_snapshot.h"
 
 namespace distdb {
 namespace {
@@ -312,19 +313,15 @@ absl::Status RenewName(Directory& directory, const std::string& name) {
 }
 
 // Without room for a copy of the last segment, makes its end durable in place. Returns `full` if
-// that needs room too, or if a failed sync has lost a part.
+// that needs room too, or if a failed sync may have lost a part.
 absl::Status KeepEnd(Directory& directory, absl::string_view used,
                      const RecoveredLog& log, const absl::Status& full) {
   const uint64_t vouched = VouchedBytes(log);
-  const absl::string_view end = used.substr(vouched);
   File& file = *log.file;
   absl::Status status;
   if (log.contents.torn_bytes > 0) status = file.Truncate(used.size());
-  // Overwriting is not enough on ext4, but there the disk can be checked.
-  const bool can_check = file.CanBypassCache();
-  if (status.ok() && !can_check) status = file.Write(vouched, end);
   if (status.ok()) status = file.Sync();
-  if (status.ok() && can_check && !file.IsOnDisk(vouched, end)) return full;
+  if (status.ok() && !file.IsOnDisk(vouched, used.substr(vouched))) return full;
   if (status.ok() && vouched == 0)
     status = RenewName(directory, SegmentName(log.segments.back().number));
   return absl::IsResourceExhausted(status) ? full : status;
@@ -416,7 +413,8 @@ absl::Status RemoveUnneeded(Directory& directory, const std::string& name) {
 absl::StatusOr<RecoveredLog> RecoverLog(Directory& directory,
                                         const LogIdentity& identity,
                                         uint64_t segment_bytes,
-                                        PayloadSource* source) {
+                                        PayloadSource* source,
+                                        uint64_t free_bytes) {
   absl::StatusOr<Listing> listing = ListLog(directory);
   if (!listing.ok()) return listing.status();
   const std::vector<uint64_t> all = listing->segments;
@@ -429,6 +427,8 @@ absl::StatusOr<RecoveredLog> RecoverLog(Directory& directory,
   for (const uint64_t number : listing->segments) {
     if (status.ok()) status = ReadHeader(directory, identity, number, log);
   }
+  if (status.ok() && free_bytes / segment_bytes < log.segments.size())
+    status = DropUnfinishedSnapshot(directory, segment_bytes, log);
   for (auto it = all.rbegin(); it != all.rend() && status.ok(); ++it) {
     if (log.mark.has_values && *it < log.mark.first)
       status = AddRetired(directory, *it, log);

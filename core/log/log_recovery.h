@@ -79,11 +79,13 @@ absl::Status RemoveUnneeded(Directory& directory, const std::string& name);
 // the reserve's included. All name the file and the mend.
 //
 // With a `source`, payloads stay on disk until somebody looks at them
-// (recovered_payloads.h).
+// (recovered_payloads.h). If the disk's `free_bytes` are less than the recent segments take, an
+// unfinished snapshot is truncated too (unfinished_snapshot.h).
 absl::StatusOr<RecoveredLog> RecoverLog(Directory& directory,
                                         const LogIdentity& identity,
                                         uint64_t segment_bytes,
-                                        PayloadSource* source = nullptr);
+                                        PayloadSource* source = nullptr,
+                                        uint64_t free_bytes = UINT64_MAX);
 
 }  // namespace distdb
 

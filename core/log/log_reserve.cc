@@ -48,8 +48,6 @@ absl::Status LogReserve::Keep(uint64_t bytes) {
   return cut.ok() ? status : cut;
 }
 
-// A crash in the midst of this has used up a part of the reserve. After several
-// of them somebody has to make room on the disk.
 absl::Status LogReserve::MakeRoomFor(absl::FunctionRef<absl::Status()> write) {
   absl::Status status = write();
   while (absl::IsResourceExhausted(status) && bytes_ > 0) {

@@ -64,6 +64,8 @@ class LogReserve {
   absl::Status Recall(const Demand& demand);
   // Takes back all that was borrowed or given up, as far as the disk has room.
   void Refill(const Demand& demand);
+  // The same for one segment's space, before another program takes it.
+  void TakeBackSegment() { Keep(bytes_ + segment_bytes_).IgnoreError(); }
 
   void NoteSnapshot() {
     overdrawn_bytes_ = 0;

@@ -27,9 +27,9 @@ constexpr size_t kCopiedBytesMax = 8 * 1024 * 1024;
 
 absl::StatusOr<SegmentedLog::Opened> SegmentedLog::Open(
     std::unique_ptr<Directory> directory, const LogIdentity& identity,
-    uint64_t segment_bytes, PayloadSource* source) {
+    uint64_t segment_bytes, PayloadSource* source, uint64_t free_bytes) {
   absl::StatusOr<RecoveredLog> recovered =
-      RecoverLog(*directory, identity, segment_bytes, source);
+      RecoverLog(*directory, identity, segment_bytes, source, free_bytes);
   if (!recovered.ok()) return recovered.status();
   Opened opened;
   opened.torn_bytes = recovered->contents.torn_bytes;

@@ -71,12 +71,13 @@ class SegmentedLog final : public ValueLog {
   struct Opened;
 
   // Opens the log in the directory, or creates it. A segment's file has
-  // segment_bytes, or more where one write takes more. Errors are those of
-  // RecoverLog.
+  // segment_bytes, or more where one write takes more. See RecoverLog for the other
+  // arguments and the errors.
   static absl::StatusOr<Opened> Open(std::unique_ptr<Directory> directory,
                                      const LogIdentity& identity,
                                      uint64_t segment_bytes,
-                                     PayloadSource* source = nullptr);
+                                     PayloadSource* source = nullptr,
+                                     uint64_t free_bytes = UINT64_MAX);
 
   // Appends to what the next Write writes. Requires record.token > last(); the
   // tokens of refused records are missing until the log is opened again, which

@@ -66,6 +66,7 @@ class Content {
   // What was written behind `end` is neither in memory nor on the disk any more,
   // and nothing waits for a sync.
   void Forget(uint64_t end);
+  bool HasLostWrites() const { return lost_ != kNowhere; }
 
  private:
   static constexpr uint64_t kNowhere = std::numeric_limits<uint64_t>::max();

@@ -178,10 +178,6 @@ class PosixFile : public File {
     return true;
   }
 
-  bool CanBypassCache() const override {
-    return !absl::IsUnimplemented(ReadPastMemory(path_, 0, 1).status());
-  }
-
   absl::Status Write(uint64_t offset, absl::string_view bytes) override {
     while (!bytes.empty()) {
       const ssize_t written = pwrite(fd_.get(), bytes.data(), bytes.size(),

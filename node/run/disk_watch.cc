@@ -17,17 +17,17 @@
 namespace distdb {
 namespace {
 
-std::optional<uint64_t> FreeBytes(const std::string& path) {
-  struct statvfs disk {};
-  if (statvfs(path.c_str(), &disk) != 0) return std::nullopt;
-  return uint64_t{disk.f_bavail} * disk.f_frsize;
-}
-
 std::string Megabytes(uint64_t bytes) {
   return absl::StrCat(bytes / 1'000'000, " MB");
 }
 
 }  // namespace
+
+std::optional<uint64_t> FreeBytes(const std::string& path) {
+  struct statvfs disk {};
+  if (statvfs(path.c_str(), &disk) != 0) return std::nullopt;
+  return uint64_t{disk.f_bavail} * disk.f_frsize;
+}
 
 DiskWatch::DiskWatch(EventLoop* loop, const Driver* driver, Narrator* narrator)
     : loop_(*loop), driver_(*driver), narrator_(*narrator), thread_(loop) {}

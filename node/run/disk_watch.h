@@ -29,6 +29,9 @@
 
 namespace distdb {
 
+// Of the file system that holds `path`, if it tells.
+std::optional<uint64_t> FreeBytes(const std::string& path);
+
 class DiskWatch {
  public:
   // No healthy disk takes so long, and writes time out before that.

@@ -24,6 +24,7 @@
 #include "node/config/member_count.h"
 #include "node/log/directory.h"
 #include "node/log/open_files.h"
+#include "node/run/disk_watch.h"
 #include "node/status/hazards.h"
 
 namespace distdb {
@@ -80,7 +81,8 @@ absl::Status LocalReplica::Load(const Start& start) {
   absl::StatusOr<SegmentedLog::Opened> opened = SegmentedLog::Open(
       std::move(directory_),
       LogIdentity{LogClusterId(config_), core.self, core.epoch},
-      config_.segment_bytes(), &payloads_);
+      config_.segment_bytes(), &payloads_,
+      FreeBytes(config_.data_dir()).value_or(UINT64_MAX));
   if (!opened.ok()) return opened.status();
   payloads_.ReadFrom(opened->log.get());
   const auto exit = [this](const absl::Status& why) {

@@ -142,6 +142,13 @@ void Disk::SyncAll() {
   names_.SyncAll();
 }
 
+bool Disk::HasLostWrites(Path path) const {
+  struct stat found = {};
+  if (fstatat(path.directory, path.name, &found, 0) != 0) return false;
+  const auto known = inodes_.find(found.st_ino);
+  return known != inodes_.end() && known->second.inode->HasLostWrites();
+}
+
 absl::string_view Disk::DurableContent(const std::string& path) const {
   struct stat found = {};
   if (stat(path.c_str(), &found) != 0 || HasUnsyncedName(path)) return {};

@@ -81,6 +81,8 @@ class Disk {
   // False: it has failed, and those writes will never be durable.
   bool EndSync(int fd, uint64_t round);
   void SyncAll();
+  // Whether a failed sync has left some of the file only in the page cache.
+  bool HasLostWrites(Path path) const;
   // Each change that is not synced survives or is lost, and a write may be torn.
   void CutPower(const Dice& dice);
 

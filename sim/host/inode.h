@@ -32,6 +32,9 @@ class Inode {
   void NoteSize(uint64_t size);
   // Makes the writes before `round` durable, or loses them for good.
   void Sync(uint64_t round, bool works);
+  bool HasLostWrites() const {
+    return content_.has_value() && content_->HasLostWrites();
+  }
   // Zeros at the end may be missing. Empty unless it was changed since the last power failure.
   absl::string_view SyncedContent() const {
     return content_.has_value() ? content_->disk : absl::string_view();

@@ -43,9 +43,10 @@ int ChangeName(Disk::Path from, Disk::Path to,
 int OpenOnDisk(Host& host, Disk::Path path, int flags,
                absl::FunctionRef<int()> open_real) {
   if (IsOfRealMachine(path.name)) return Result(-ENOENT);
-  // It would read the page cache, and take that for the disk.
-  if ((flags & O_DIRECT) != 0) return Result(-EINVAL);
   Disk& disk = host.self().machine.disk;
+  // It reads the page cache, which must not pass for the disk where the two differ for good.
+  if ((flags & O_DIRECT) != 0 && disk.HasLostWrites(path))
+    return Result(-EINVAL);
   if ((flags & O_TRUNC) != 0) disk.NoteSize(path, 0);
   return (flags & O_CREAT) != 0 ? disk.ChangeName({}, path, open_real)
                                 : open_real();
@@ -62,7 +63,7 @@ int openat(int dir, const char* path, int flags, ...) {
   va_end(rest);
   DISTDB_SIMULATED(openat, dir, path, flags, mode);
   return OpenOnDisk(*host, {dir, path}, flags, [&] {
-    return DISTDB_REAL(openat)(dir, path, flags, mode);
+    return DISTDB_REAL(openat)(dir, path, flags & ~O_DIRECT, mode);
   });
 }
 

@@ -138,16 +138,19 @@ TEST(FullDiskTest, AllDisksMayBeFullAtOnce) {
 }
 
 // Each batch has 100 keys, with values that stay in memory.
+std::vector<std::string> BatchOf(const std::string& command, int batch) {
+  std::vector<std::string> words{command};
+  for (int key = 0; key < 100; ++key) {
+    words.push_back(absl::StrCat(batch, "/", key));
+    if (command == "MSET") words.emplace_back(300, 'v');
+  }
+  return words;
+}
+
 void WriteBatches(RespClient& redis, const std::string& command, int first,
                   int end) {
-  for (int batch = first; batch < end; ++batch) {
-    std::vector<std::string> words{command};
-    for (int key = 0; key < 100; ++key) {
-      words.push_back(absl::StrCat(batch, "/", key));
-      if (command == "MSET") words.emplace_back(300, 'v');
-    }
-    ASSERT_TRUE(redis.Call(words, kTestPatience).ok());
-  }
+  for (int batch = first; batch < end; ++batch)
+    ASSERT_TRUE(redis.Call(BatchOf(command, batch), kTestPatience).ok());
 }
 
 TEST(FullDiskTest, ALeaderWhoseDataOutgrowsItsReserveKeepsItsLog) {
@@ -186,6 +189,36 @@ TEST(FullDiskTest, ALeaderWhoseDataOutgrowsItsReserveKeepsItsLog) {
     })) << cluster.Told(full);
     EXPECT_THAT(cluster.Told(full),
                 ::testing::Not(HasSubstr("deletes its log")));
+  }
+}
+
+TEST(FullDiskTest, ItMayLosePowerDuringEverySnapshotThatUsesTheReserve) {
+  for (const ReplicationMode mode : {RAFT, ORDERED, BRACHA}) {
+    TestCluster cluster(1, "segment_bytes: 65536 snapshot_log_bytes: 16777216",
+                        mode);
+    // Returns whether all batches were written.
+    const auto write = [&](const std::string& command, int batches) {
+      auto redis = RespClient::Connect(cluster->endpoint(1), kTestPatience);
+      for (int batch = 0; batch < batches; ++batch) {
+        if (!redis.ok()) return false;
+        const auto reply = redis->Call(BatchOf(command, batch % 40), kSecond);
+        if (!reply.ok() || reply->type == RespType::kError) return false;
+      }
+      return true;
+    };
+    ASSERT_TRUE(Eventually([&] { return write("MSET", 80); }));
+    MachineOf(cluster.ConfigFlag(1)).disk.LeaveFree(0);
+    for (int calls = 40; calls <= 130; calls += 10) {
+      CutPowerAtCall(cluster.ConfigFlag(1), calls, [&] { write("MSET", 40); });
+      cluster.Kill(1);
+      cluster->Start(1).IgnoreError();
+    }
+    ASSERT_TRUE(
+        Eventually([&] { return Contents(*cluster, 1).size() == 4000; }));
+    ASSERT_TRUE(Eventually([&] { return write("DEL", 40); }))
+        << cluster.Told(1);
+    EXPECT_TRUE(Eventually([&] { return write("MSET", 40); }))
+        << cluster.Told(1);
   }
 }
 
