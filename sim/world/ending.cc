@@ -29,6 +29,10 @@ bool Ending::Look() {
   Time last = std::max(clients_.last_success(), run_.last_offer);
   // Then a node that was away may need seconds for each instance.
   if (!CatchesUpSoon(run_.plan)) last = std::max(last, run_.last_delivery);
+  // With one lease in each tick and one entry in the window, expiry can outlast the clients.
+  if (clients_.AreDone())
+    last =
+        std::clamp(run_.last_delivery, last, last + 2 * run_.plan.settle_time);
   const Duration in_vain = run_.now() - last;
   if (has_lingered || in_vain >= run_.plan.settle_time) {
     return true;
