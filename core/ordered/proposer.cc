@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -160,12 +161,10 @@ void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
 
 // A proposal that is refused here is retried by its origin.
 void Proposer::Admit(Entry proposal, Effects& effects) {
-  const NodeId origin = proposal.instance.origin;
-  if (!proposal.IsWrite() && node_.HasProtocol2() &&
-      (IsOpening(node_, origin) || normal_case_.IsWindowFull())) {
-    Entry& next = openings_[origin];
+  if (!proposal.IsWrite() && node_.HasProtocol2()) {
+    Entry& next = openings_[proposal.instance.origin];
     if (proposal.life > next.life) next = std::move(proposal);
-    return;
+    return OrderHeld(effects);
   }
   if (normal_case_.IsWindowFull() || !node_.wal.IsViewDurable()) return;
   if (proposal.IsWrite()) {
@@ -198,21 +197,34 @@ bool Proposer::IsThrottled(NodeId origin) const {
   return bytes > burst;
 }
 
+std::optional<Entry> Proposer::TakeNext(NodeId origin) {
+  const sequence::Log& entries = node_.log.entries();
+  if (openings_.contains(origin) && !IsOpening(node_, origin)) {
+    Entry opening = std::move(openings_.extract(origin).mapped());
+    if (node_.validator.CanFollow(opening, entries.sessions())) return opening;
+  }
+  const Session& ordered = entries.SessionOf(origin);
+  std::optional<Entry> next = held_.NextOf(origin, ordered);
+  // No origin takes more than its share of the window.
+  if (!next.has_value() || node_.wal.snapshots().IsMakingRoom() ||
+      ordered.seq - node_.log.AppliedSession(origin).seq >=
+          node_.WindowOf(origin) ||
+      IsThrottled(origin))
+    return std::nullopt;
+  return next;
+}
+
 void Proposer::OrderHeld(Effects& effects) {
   NodeSet waiting = held_.origins();
+  for (const auto& [origin, opening] : openings_) waiting.Insert(origin);
   while (!waiting.empty() && !normal_case_.IsWindowFull() &&
-         node_.wal.IsViewDurable() && !node_.wal.snapshots().IsMakingRoom() &&
+         node_.wal.IsViewDurable() &&
          !node_.ConfigurationEndsAt(node_.log.last_index())) {
     const NodeSet later =
         waiting.Where([this](NodeId each) { return each > last_ordered_; });
     const NodeId origin = *(later.empty() ? waiting : later).begin();
-    const Session& ordered = node_.log.entries().SessionOf(origin);
-    std::optional<Entry> next = held_.NextOf(origin, ordered);
-    // No origin takes more than its share of the window.
-    if (!next.has_value() ||
-        ordered.seq - node_.log.AppliedSession(origin).seq >=
-            node_.WindowOf(origin) ||
-        IsThrottled(origin)) {
+    std::optional<Entry> next = TakeNext(origin);
+    if (!next.has_value()) {
       waiting.Erase(origin);
       continue;
     }
@@ -230,10 +242,8 @@ bool Proposer::IsOrdered(const Entry& proposal) const {
 
 void Proposer::AdvanceHeld(Effects& effects) {
   held_.DropApplied();
-  for (auto& [origin, opening] : std::exchange(openings_, {})) {
-    if (node_.IsLeading()) Admit(std::move(opening), effects);
-  }
   if (node_.IsLeading()) return OrderHeld(effects);
+  openings_.clear();
   for (const NodeId origin : held_.origins().Without(node_.self())) {
     if (monitor_.forwarded().contains(origin)) continue;
     const std::optional<Entry> next =

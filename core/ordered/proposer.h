@@ -22,6 +22,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -90,6 +91,8 @@ class Proposer {
   void RetryOwn(bool broadcast, Effects& effects);
   void BroadcastRenewals(Effects& effects);
   bool IsThrottled(NodeId origin) const;
+  // The opening or the write of `origin` that the leader may order now.
+  std::optional<Entry> TakeNext(NodeId origin);
   void OrderHeld(Effects& effects);
   void Submit(Entry proposal, bool broadcast, Effects& effects);
   void Admit(Entry proposal, Effects& effects);
@@ -105,7 +108,7 @@ class Proposer {
   std::deque<std::pair<Seq, Time>> renewals_;
   // The leader orders one opening of an origin at a time, or they could fill the window. The
   // highest one waits here, and then supersedes any other that a follower is timing.
-  // It also waits for room in the window, which held writes would otherwise always take first.
+  // It takes its turn with the held writes, so that neither kind starves the other.
   std::map<NodeId, Entry> openings_;
   Seq last_renewal_;
   Seq broadcast_seq_;

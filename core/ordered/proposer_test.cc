@@ -266,12 +266,11 @@ TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
   EXPECT_EQ(log_.last_index() - log_.applied_index(), share);
 }
 
-TEST_F(OpenSessionsTest, AnOpeningTakesTheFirstRoomInAFullWindow) {
+TEST_F(OpenSessionsTest, AnOpeningWaitsForItsTurnInAFullWindow) {
   UseFormat4();
   Entry write = OwnWrite();
   write.payload = Payload(std::string(1 << 20, 'x'));
   Lead();
-  const Index start = log_.last_index();
   for (uint64_t seq = 1; !normal_case_.IsWindowFull(); ++seq)
     log_.Append(OfNode3(write, seq), /*record=*/0);
   const Index full = log_.last_index();
@@ -279,10 +278,26 @@ TEST_F(OpenSessionsTest, AnOpeningTakesTheFirstRoomInAFullWindow) {
   proposer_.HandleProposal(NodeId(3), node_.view(), Opening(2), effects_);
   proposer_.AdvanceHeld(effects_);
   ASSERT_EQ(log_.last_index(), full);
-  log_.Commit(start + 1, CommitReason::kQuorum);
+  log_.Commit(log_.commit_index() + 1, CommitReason::kQuorum);
   proposer_.AdvanceHeld(effects_);
   ASSERT_GT(log_.last_index(), full);
   EXPECT_FALSE(log_.entries().At(full + 1).IsWrite());
+}
+
+TEST_F(OpenSessionsTest, AWriteGoesBetweenTwoOpeningsOfAnotherOrigin) {
+  UseFormat4();
+  const Entry write = OwnWrite();
+  Lead();
+  proposer_.HandleProposal(NodeId(3), node_.view(), Opening(2), effects_);
+  proposer_.HandleProposal(NodeId(3), node_.view(), Opening(3), effects_);
+  const Index opened = log_.last_index();
+  held_.Add(write);
+  Sync();
+  log_.Commit(opened, CommitReason::kQuorum);
+  log_.ApplyNext();
+  proposer_.AdvanceHeld(effects_);
+  ASSERT_EQ(log_.last_index(), opened + 2);
+  EXPECT_TRUE(log_.entries().At(opened + 1).IsWrite());
 }
 
 TEST_F(OpenSessionsTest, AWriteDoesNotWaitBehindAnotherOriginsWholeWindow) {
