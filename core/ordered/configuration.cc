@@ -84,7 +84,12 @@ Notary Configuration::notary() const {
 }
 
 bool Configuration::IsNext(const sequence::Entry& entry) const {
-  if (!entry.ListsMembers()) return false;
+  constexpr size_t kOpeningBodyBytesMax =
+      sequence::kOpeningBytes + sizeof(uint64_t) + 1;
+  // The log's digest omits the session number, so only the size tells this from an opening.
+  if (!entry.ListsMembers() ||
+      BodyOf(entry.payload.bytes()).size() <= kOpeningBodyBytesMax)
+    return false;
   // The rest is decoded only once its signature is verified.
   FieldReader reader(BodyOf(entry.payload.bytes()));
   Members next;

@@ -25,6 +25,20 @@ TEST_F(EntryValidatorTest, RefusesForgedRepeatedAndRelabelledEntries) {
   EXPECT_FALSE(validator.CanFollow(relabelled, sessions));
 }
 
+TEST_F(EntryValidatorTest, NoOpeningPassesForAConfiguration) {
+  for (const uint32_t replaces : {0, 1}) {
+    for (const bool has_new_disk : {false, true}) {
+      // It begins like configuration 1, which changes node 3.
+      Entry entry = Opening(1);
+      entry.payload =
+          Payload(WriteOpening(/*process=*/3, 1, has_new_disk, replaces) +
+                  std::string(sizeof(Signature::bytes), 's'));
+      entry.life = 0;
+      EXPECT_FALSE(node_.validator.CanFollow(entry, log_.entries().sessions()));
+    }
+  }
+}
+
 TEST_F(EntryValidatorTest, RefusesMalformedAndOversizedBatches) {
   UseFormat4();
   Apply(Opening(1));
