@@ -26,6 +26,7 @@ absl::Status LogReserve::Open() {
   if (!size.ok()) return size.status();
   file_ = *std::move(file);
   bytes_ = *size;
+  is_inherited_ = true;
   return absl::OkStatus();
 }
 
@@ -123,7 +124,10 @@ absl::Status LogReserve::Recall(const Demand& demand) {
 }
 
 void LogReserve::Refill(const Demand& demand) {
-  if ((!is_borrowed_ && !has_given_up_) || demand.room.give_up) return;
+  if (demand.room.give_up) return;
+  // What an earlier process has borrowed is still owed, or each restart would lend more.
+  is_borrowed_ |= std::exchange(is_inherited_, false);
+  if (!is_borrowed_ && !has_given_up_) return;
   const uint64_t full = FullBytes(demand);
   while (bytes_ != full) {
     if (!Keep(std::min(full, bytes_ + segment_bytes_)).ok()) return;

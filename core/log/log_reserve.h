@@ -93,6 +93,7 @@ class LogReserve {
   std::unique_ptr<File> file_;  // Null: there is none yet.
   uint64_t bytes_ = 0;
   uint64_t overdrawn_bytes_ = 0;  // Since the last snapshot.
+  bool is_inherited_ = false;     // Until the first Refill.
   bool is_borrowed_ = false;
   bool has_given_up_ = false;  // Since it was last full.
   bool is_overdraft_allowed_ = false;

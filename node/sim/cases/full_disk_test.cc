@@ -222,6 +222,35 @@ TEST(FullDiskTest, ItMayLosePowerDuringEverySnapshotThatUsesTheReserve) {
   }
 }
 
+TEST(FullDiskTest, RestartsLendNoMoreOfTheReserveToWritesThatAddData) {
+  for (const ReplicationMode mode : {RAFT, ORDERED, BRACHA}) {
+    TestCluster cluster(1, "segment_bytes: 65536", mode);
+    int batches = 0;
+    const auto add = [&] {
+      const auto reply =
+          RespClient::Connect(cluster->endpoint(1), kTestPatience)
+              ->Call(BatchOf("MSET", batches++), kTestPatience);
+      return reply.ok() && reply->type != RespType::kError;
+    };
+    while (batches < 40) ASSERT_TRUE(Eventually(add));
+    MachineOf(cluster.ConfigFlag(1)).disk.LeaveFree(0);
+    for (int start = 0; start < 30; ++start) {
+      while (add()) {
+      }
+      cluster.Kill(1);
+      cluster->Start(1).IgnoreError();
+    }
+    ASSERT_TRUE(Eventually([&] {
+      RespClient redis =
+          *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+      for (int batch = 0; batch < batches; ++batch)
+        redis.Call(BatchOf("DEL", batch), kTestPatience).IgnoreError();
+      return add();
+    })) << mode
+        << cluster.Told(1);
+  }
+}
+
 struct FullFollower {
   ReplicationMode mode = RAFT;
   bool has_dead_node = false;
