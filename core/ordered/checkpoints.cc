@@ -419,14 +419,18 @@ void Checkpoints::DiscardRecords(Effects& effects) {
   if (empty() || pinned_ == Token(0)) return;
   const sequence::Log& entries = log_.entries();
   Token before = std::min(writer_.begin(), store_.begin());
-  const std::pair state(before, entries.base() >= shed_index_);
+  // The checkpoint being written may need entries that the last one has shed.
+  const Token pinned =
+      writer_.is_under_way() ? std::min(pinned_, compactor_.pinned()) : pinned_;
+  const std::pair state(before,
+                        entries.base() >= shed_index_ && pinned == pinned_);
   if (std::exchange(discarded_, state) == state) return;
   effects.snapshots_before = before;
   // Entries in memory may be read from their records.
   for (Index i = entries.base() + 1;
        i <= std::min(shed_index_, entries.durable()); ++i)
     before = std::min(before, entries.RecordOf(i));
-  effects.discard_before = std::min(before, pinned_);
+  effects.discard_before = std::min(before, pinned);
 }
 
 void Checkpoints::Reset() {

@@ -50,6 +50,35 @@ TEST_F(CheckpointsTest, NoRecordIsDiscardedWithoutACheckpoint) {
   EXPECT_EQ(effects_.discard_before, Token(0));
 }
 
+TEST_F(CheckpointsTest, OneThatIsUnderWayKeepsWhatTheLastHasShed) {
+  const auto begin_at = [&](Index index) {
+    log_.Commit(index, CommitReason::kQuorum);
+    log_.ApplyNext();
+    checkpoints_.TakeHere();
+    checkpoints_.MaybeStart(effects_);
+    Sync();
+  };
+  AcceptEntries(2);
+  const Token first = log_.entries().RecordOf(1);
+  checkpoints_.HandleLoadFailed(LoadFailed::kLastRoom, effects_);
+  begin_at(1);
+  Store store;
+  bool last = false;
+  checkpoints_.AppendEntries(Payload(EncodeSnapshot(store, last, 1024)), true,
+                             effects_);
+  Sync();
+  checkpoints_.DiscardRecords(effects_);
+
+  Pass(CheckpointRequests::kPeriod);
+  begin_at(2);
+  log_.Compact(1);
+  checkpoints_.DiscardRecords(effects_);
+  EXPECT_LE(effects_.discard_before, first);
+  node_.wal.snapshots().GiveUp();
+  checkpoints_.DiscardRecords(effects_);
+  EXPECT_GT(effects_.discard_before, first);
+}
+
 TEST_F(CheckpointsTest, OnAFullDiskOneIsGivenUpOnceMostOfItsStateIsDeleted) {
   SnapshotWriter& writer = node_.wal.snapshots();
   checkpoints_.NoteStateBytes(1'000'000);
