@@ -62,6 +62,24 @@ TEST_P(FreeingSpaceTest, OneSnapshotFreesTheLogWhileWritesGoOn) {
     EXPECT_EQ(cluster_.Get(node, "k"), "2") << node;
 }
 
+TEST_P(FreeingSpaceTest, WhatACrashKeptFromBeingFreedNeedsNoSecondSnapshot) {
+  cluster_.SetDiscards(0, false);
+  Ask(0, LoadFailed::kShortOfSpace);
+  Put("later");
+  cluster_.Crash(0);
+  ASSERT_GT(DiskBytes(0), 200'000u);
+  cluster_.SetDiscards(0, true);
+  cluster_.Restart(0);
+  const uint64_t snapshots = Snapshots(0);
+  Ask(0, LoadFailed::kLastRoom);
+  EXPECT_LT(DiskBytes(0), 10'000u);
+  EXPECT_EQ(Snapshots(0), snapshots);
+  cluster_.Crash(0);
+  cluster_.Restart(0);
+  cluster_.Run(15 * kSecond);
+  EXPECT_EQ(cluster_.Get(0, "k"), "later");
+}
+
 TEST_P(FreeingSpaceTest, ANodeThatIsNotShortKeepsTheEntriesOfTheAbsentMember) {
   Ask(0, LoadFailed::kFreeSpace);
   EXPECT_EQ(Snapshots(0), 1u);

@@ -257,6 +257,21 @@ void Checkpoints::Track(const Record& record) {
   }
 }
 
+void Checkpoints::FindFirstNeeded(absl::Span<const Record> records) {
+  if (empty()) return;
+  const Index index = latest_index();
+  const Index needed = std::min(log_.entries().base() + 1, index);
+  Token first;
+  for (const Record& record : records) {
+    if (record.token >= writer_.begin()) return;
+    if (record.kind != RecordKind::kHeld) continue;
+    const Index held = ReadNumbers<HeldRecord>(record.digest).index;
+    if (held >= needed && first == Token(0)) first = record.token;
+    // That entry was durable when the checkpoint began, so its header covers all earlier records.
+    if (held == index) pinned_ = first;
+  }
+}
+
 // --- Serving other nodes ---
 
 void Checkpoints::Attest(NodeSet to, const Checkpoint& checkpoint,

@@ -98,6 +98,8 @@ class Checkpoints {
   bool NoteDurable(const Record& record);
   // Takes note of a durable record, also of one that an earlier process wrote.
   void Track(const Record& record);
+  // After a start from the latest checkpoint, finds what a crash may have kept from being freed.
+  void FindFirstNeeded(absl::Span<const Record> records);
 
   // Serving other nodes.
   void AttestLatest(Effects& effects) const;

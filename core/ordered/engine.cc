@@ -66,6 +66,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
   }
   VotedLog& log = node_.log;
   log.Restore(*state);
+  checkpoints_.FindFirstNeeded(records);
   // A crash has prevented this checkpoint. It is taken before the rest is applied.
   const Index missed = checkpoints_.LastMandatory();
   while (log.CanApply() && (missed == 0 || log.applied_index() < missed)) {

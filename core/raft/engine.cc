@@ -309,6 +309,7 @@ void Engine::HandleLoadFailed(Token token, Effects& effects) {
     node_.wal.snapshots().WantSpace();
     return snapshotter_.MaybeStart(effects);
   }
+  if (token == LoadFailed::kLastRoom) return DiscardCovered(effects);
   if (token == Token(0) || token == LoadFailed::kFreeSpace)
     return snapshotter_.Request(effects);
   if (token == LoadFailed::kRecoveredEntry) return CompactRecovered(effects);
@@ -328,6 +329,21 @@ void Engine::CompactRecovered(Effects& effects) {
   if (sender_.snapshot() != nullptr && sender_.snapshot()->index < end)
     sender_.Cancel();
   node_.log.Compact(end);
+}
+
+// A crash right after a snapshot's end has left the log before it.
+void Engine::DiscardCovered(Effects& effects) {
+  const Log& entries = node_.log.entries();
+  const Index covered = snapshotter_.latest().index;
+  if (covered == 0 || entries.base() > covered || sender_.snapshot() != nullptr)
+    return;
+  node_.log.Compact(covered);
+  effects.discard_before = effects.snapshots_before =
+      snapshotter_.FirstNeededRun();
+  if (entries.durable() > covered) {
+    effects.discard_before =
+        std::min(effects.discard_before, entries.RecordOf(covered + 1));
+  }
 }
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {

@@ -108,7 +108,7 @@ void Cluster::CarryOut(int node, Effects& effects) {
     state.last_token = record.token;
     if (!refused) state.unsynced.push_back(record);
   }
-  if (effects.discard_before != Token(0)) {
+  if (effects.discard_before != Token(0) && state.discards) {
     state.snapshots_before = effects.snapshots_before;
     std::erase_if(state.disk, [&](const Record& record) {
       return record.token < effects.discard_before;

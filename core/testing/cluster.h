@@ -74,6 +74,10 @@ class Cluster {
     return nodes_[node].delivered;
   }
   // Whether it has found that most others hold something else.
+  // Without discards, a crash is as if it came right after the last snapshot's end.
+  void SetDiscards(int node, bool discards) {
+    nodes_[node].discards = discards;
+  }
   bool differs(int node) const { return nodes_[node].differs; }
   const std::vector<Fault>& faults(int node) const {
     return nodes_[node].faults;
@@ -161,6 +165,7 @@ class Cluster {
     Token snapshots_before;
     bool disk_full = false;
     bool differs = false;
+    bool discards = true;
     Duration clock = 0;
   };
 
