@@ -50,7 +50,7 @@ echo "== no false alarm: a node exits since no peer can send a value, and voters
 echo "== no false alarm: a partition outlasts a node's wait for a damaged value"
 "$sim" replay --mode=raft --etcd --seed=63010323 | tail -1
 
-echo "== no false alarm: leases expire one by one for over a minute after the last request"
+echo "== no false alarm: leases expire one by one for minutes after the last request"
 "$sim" replay --mode=ordered --changes --etcd --seed=63012287 | tail -1
 
 echo "== no false alarm: the voters change between a new node's draft and its addition"

@@ -32,7 +32,7 @@ bool Ending::Look() {
   // With one lease in each tick and one entry in the window, expiry can outlast the clients.
   if (clients_.AreDone())
     last =
-        std::clamp(run_.last_delivery, last, last + 2 * run_.plan.settle_time);
+        std::clamp(run_.last_delivery, last, last + 8 * run_.plan.settle_time);
   const Duration in_vain = run_.now() - last;
   if (has_lingered || in_vain >= run_.plan.settle_time) {
     return true;
