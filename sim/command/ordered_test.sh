@@ -56,6 +56,9 @@ echo "== no false alarm: leases expire one by one for minutes after the last req
 echo "== no false alarm: the voters change between a new node's draft and its addition"
 "$sim" replay --mode=ordered --changes --etcd --seed=62997975 | tail -1
 
+echo "== no false alarm: a leader orders a readmission again that it had ordered in a stale view"
+"$sim" replay --mode=ordered --seed=63060987 | tail -1
+
 echo "== no false alarm: the checkers know who owns a restored lease"
 "$sim" replay --mode=ordered --changes --tamper --seed=24011054 | tail -1
 

@@ -33,10 +33,11 @@ std::string PeerBudgets::Process::CheckReadmissions(
       continue;
     const NodeId origin = message.instance.origin;
     const uint32_t generation = engine.log().SessionOf(origin).disk;
-    const auto [last, then] =
+    const auto [last, session, then] =
         std::exchange(readmitted_[{ordered::ListOf(engine.view()), origin}],
-                      {generation, at});
-    if (last == 0 || generation <= last) continue;
+                      {generation, order.life, at});
+    // If the same one is ordered again, the first attempt never committed.
+    if (last == 0 || generation <= last || session == order.life) continue;
     // The margin is for a fast clock. A machine that was added has begun with generation 2.
     const Duration first =
         (ordered::ListOf(engine.view()) == 0 ? 900 : 450) * kMillisecond;

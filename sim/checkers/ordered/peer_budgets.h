@@ -43,9 +43,13 @@ class PeerBudgets final : public StateChecker {
    private:
     ordered::View view_ = 0;
     Duration timeout_ = 0;
-    // By configuration and origin: the generation of the last one that it has ordered, and when.
-    std::map<std::pair<uint32_t, NodeId>, std::pair<uint32_t, Time>>
-        readmitted_;
+    struct Readmission {
+      uint32_t generation = 0;
+      uint32_t session = 0;
+      Time at;
+    };
+    // By configuration and origin: the last one that it has ordered.
+    std::map<std::pair<uint32_t, NodeId>, Readmission> readmitted_;
     // These four are of one installed view.
     ordered::View installed_ = 0;
     std::map<ordered::Index, uint64_t> uncommitted_;  // The sizes of entries.
