@@ -80,6 +80,36 @@ TEST_P(FreeingSpaceTest, WhatACrashKeptFromBeingFreedNeedsNoSecondSnapshot) {
   EXPECT_EQ(cluster_.Get(0, "k"), "later");
 }
 
+TEST_P(FreeingSpaceTest, AStartFreesNoReplacedEntryThatRecoveryStillPasses) {
+  cluster_.Restart(kDown);
+  cluster_.Run(15 * kSecond);
+  const auto leader = static_cast<int>(
+      cluster_.replica(0).replicator().Leads()->leader->value());
+  bool is_cut = true;
+  cluster_.DropWhere([&](const testing::InFlight& sent) {
+    return is_cut && (sent.from == leader || sent.to == leader);
+  });
+  const auto append = [&](const std::string& value) {
+    cluster_.Call(leader, Write{{{MutationKind::kPut, "lost", value}}},
+                  10 * kMillisecond);
+  };
+  append("before");
+  cluster_.Step(leader, LoadFailed{Token(0), "test"});
+  cluster_.Run(10 * kMillisecond);
+  append("after");
+  cluster_.Run(15 * kSecond);
+  is_cut = false;
+  cluster_.Run(15 * kSecond);
+  Put("later");
+  for (int start = 0; start < 2; ++start) {
+    cluster_.Crash(leader);
+    cluster_.Restart(leader);
+    Ask(leader, LoadFailed::kLastRoom);
+  }
+  cluster_.Run(15 * kSecond);
+  EXPECT_EQ(cluster_.Get(leader, "k"), "later");
+}
+
 TEST_P(FreeingSpaceTest, ANodeThatIsNotShortKeepsTheEntriesOfTheAbsentMember) {
   Ask(0, LoadFailed::kFreeSpace);
   EXPECT_EQ(Snapshots(0), 1u);

@@ -57,7 +57,7 @@ absl::Status Engine::Recover(absl::Span<const Record> records,
     if (!node_.wal.Recover(record)) return NoSuchInstance(record);
   }
 
-  snapshotter_.Restore(state->snapshot);
+  snapshotter_.Restore(state->snapshot, records);
   if (!node_.log.Restore(*state)) {
     return absl::DataLossError(
         "the log contains a malformed membership configuration");
@@ -333,17 +333,13 @@ void Engine::CompactRecovered(Effects& effects) {
 
 // A crash right after a snapshot's end has left the log before it.
 void Engine::DiscardCovered(Effects& effects) {
-  const Log& entries = node_.log.entries();
   const Index covered = snapshotter_.latest().index;
-  if (covered == 0 || entries.base() > covered || sender_.snapshot() != nullptr)
+  if (covered == 0 || snapshotter_.HasBegunAnother() ||
+      sender_.snapshot() != nullptr)
     return;
-  node_.log.Compact(covered);
-  effects.discard_before = effects.snapshots_before =
-      snapshotter_.FirstNeededRun();
-  if (entries.durable() > covered) {
-    effects.discard_before =
-        std::min(effects.discard_before, entries.RecordOf(covered + 1));
-  }
+  if (covered > node_.log.entries().base()) node_.log.Compact(covered);
+  effects.discard_before = snapshotter_.FirstNeededRecord();
+  effects.snapshots_before = snapshotter_.FirstNeededRun();
 }
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {

@@ -10,7 +10,7 @@ namespace {
 using SnapshotSenderTest = ComponentTest;
 
 TEST_F(SnapshotSenderTest, ServesOneFollowerAtATimeStartingWithTheHeader) {
-  snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}});
+  snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}}, {});
   sender_.Send(NodeId(1), effects_);
   sender_.Send(NodeId(2), effects_);
   EXPECT_EQ(effects_.load.size(), 1u);
@@ -23,7 +23,7 @@ TEST_F(SnapshotSenderTest, ServesOneFollowerAtATimeStartingWithTheHeader) {
 }
 
 TEST_F(SnapshotSenderTest, OnlyAFollowerThatCannotTakeItGivesWayToAnother) {
-  snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}});
+  snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}}, {});
   enum Follower { kIgnores, kStops, kStartsAgain, kIsSlow, kHasSlowLink };
   for (const Follower follower :
        {kIgnores, kStops, kStartsAgain, kIsSlow, kHasSlowLink}) {
@@ -48,9 +48,9 @@ TEST_F(SnapshotSenderTest, OnlyAFollowerThatCannotTakeItGivesWayToAnother) {
 }
 
 TEST_F(SnapshotSenderTest, AFollowerThatStartsAgainGetsTheLatestSnapshot) {
-  snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}});
+  snapshotter_.Restore({Seq(1), 5, 1, {Token(1), Token(2), Token(3)}}, {});
   sender_.Send(NodeId(1), effects_);
-  snapshotter_.Restore({Seq(2), 9, 1, {Token(7), Token(8)}});
+  snapshotter_.Restore({Seq(2), 9, 1, {Token(7), Token(8)}}, {});
   ASSERT_TRUE(sender_.HandleTaken(NodeId(1), Seq(1), 1, effects_));
   EXPECT_EQ(sender_.snapshot()->number, Seq(1));
   ASSERT_TRUE(sender_.HandleTaken(NodeId(1), Seq(1), 0, effects_));
@@ -59,7 +59,7 @@ TEST_F(SnapshotSenderTest, AFollowerThatStartsAgainGetsTheLatestSnapshot) {
 }
 
 TEST_F(SnapshotSenderTest, SendsNoRecordOfAnotherSnapshot) {
-  snapshotter_.Restore({Seq(1), 5, 1, {Token(2), Token(4)}});
+  snapshotter_.Restore({Seq(1), 5, 1, {Token(2), Token(4)}}, {});
   sender_.Send(NodeId(1), effects_);
   for (const uint64_t token : {3, 5, 4}) {
     sender_.HandleLoaded({.token = Token(token)}, effects_);

@@ -8,10 +8,23 @@
 #include "core/config.h"
 #include "core/members.h"
 #include "core/payload.h"
+#include "core/raft/messages.h"
 #include "core/sequence/index.h"
 #include "core/sequence/log.h"
 
 namespace distdb::raft {
+
+void Snapshotter::Restore(StoredSnapshot latest,
+                          absl::Span<const Record> records) {
+  latest_ = std::move(latest);
+  compactor_.BeginSnapshot(writer_.begin());
+  // Even an entry that was replaced since is needed: those after it must follow something.
+  for (const Record& record : records) {
+    if (record.kind == RecordKind::kEntry &&
+        ReadNumbers<EntryRecord>(record.digest).index > latest_.index)
+      return compactor_.Pin(record.token);
+  }
+}
 
 Token Snapshotter::FirstNeededRecord() const {
   const Log& log = node_.log.entries();

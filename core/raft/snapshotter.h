@@ -9,8 +9,8 @@
 #define DISTDB_CORE_RAFT_SNAPSHOTTER_H_
 
 #include <cstddef>
-#include <utility>
 
+#include "absl/types/span.h"
 #include "core/effects.h"
 #include "core/raft/node_state.h"
 #include "core/raft/snapshot_header.h"
@@ -31,11 +31,13 @@ class Snapshotter {
         writer_(*writer),
         compactor_(*compactor),
         receiver_(*receiver) {}
-  void Restore(StoredSnapshot latest) { latest_ = std::move(latest); }
+  // `records` are the recovered log, which the writer has seen already.
+  void Restore(StoredSnapshot latest, absl::Span<const Record> records);
 
   // The last complete snapshot. It has no records if it cannot be sent.
   const StoredSnapshot& latest() const { return latest_; }
-  // Neither recovery nor the entries in memory need an earlier record.
+  bool HasBegunAnother() const { return writing_.number != Seq(0); }
+  // Unless another has begun, neither recovery nor the entries in memory need an earlier record.
   Token FirstNeededRecord() const;
   Token FirstNeededRun() const { return writer_.begin(); }
   // Replica supplies the store's entries by these; see replicator.h.
