@@ -1,7 +1,9 @@
 #include "sim/world/ending.h"
 
 #include <algorithm>
+#include <cstddef>
 
+#include "core/knob.h"
 #include "sim/plan/answers_pulls.h"
 
 namespace distdb::sim {
@@ -30,7 +32,8 @@ bool Ending::Look() {
   // Then a node that was away may need seconds for each instance.
   if (!CatchesUpSoon(run_.plan)) last = std::max(last, run_.last_delivery);
   // With one lease in each tick and one entry in the window, expiry can outlast the clients.
-  if (clients_.AreDone())
+  if (clients_.AreDone() && run_.plan.config.mode == Mode::kOrdered &&
+      run_.plan.knobs[static_cast<size_t>(Knob::kTickLeases)] != 0)
     last =
         std::clamp(run_.last_delivery, last, last + 8 * run_.plan.settle_time);
   const Duration in_vain = run_.now() - last;
