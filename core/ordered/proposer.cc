@@ -161,10 +161,12 @@ void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
 
 // A proposal that is refused here is retried by its origin.
 void Proposer::Admit(Entry proposal, Effects& effects) {
-  if (!proposal.IsWrite() && node_.HasProtocol2()) {
-    Entry& next = openings_[proposal.instance.origin];
+  const NodeId origin = proposal.instance.origin;
+  if (!proposal.IsWrite() && node_.HasProtocol2() &&
+      (IsOpening(node_, origin) || normal_case_.IsWindowFull())) {
+    Entry& next = openings_[origin];
     if (proposal.life > next.life) next = std::move(proposal);
-    return OrderHeld(effects);
+    return;
   }
   if (normal_case_.IsWindowFull() || !node_.wal.IsViewDurable()) return;
   if (proposal.IsWrite()) {

@@ -284,20 +284,22 @@ TEST_F(OpenSessionsTest, AnOpeningWaitsForItsTurnInAFullWindow) {
   EXPECT_FALSE(log_.entries().At(full + 1).IsWrite());
 }
 
-TEST_F(OpenSessionsTest, AWriteGoesBetweenTwoOpeningsOfAnotherOrigin) {
+TEST_F(OpenSessionsTest, AWriteGoesBetweenTwoOpeningsThatHaveWaited) {
   UseFormat4();
   const Entry write = OwnWrite();
   Lead();
   proposer_.HandleProposal(NodeId(3), node_.view(), Opening(2), effects_);
-  proposer_.HandleProposal(NodeId(3), node_.view(), Opening(3), effects_);
-  const Index opened = log_.last_index();
-  held_.Add(write);
-  Sync();
-  log_.Commit(opened, CommitReason::kQuorum);
-  log_.ApplyNext();
-  proposer_.AdvanceHeld(effects_);
-  ASSERT_EQ(log_.last_index(), opened + 2);
-  EXPECT_TRUE(log_.entries().At(opened + 1).IsWrite());
+  for (const uint32_t session : {3, 4}) {
+    proposer_.HandleProposal(NodeId(3), node_.view(), Opening(session),
+                             effects_);
+    if (session == 4) held_.Add(write);
+    Sync();
+    log_.Commit(log_.last_index(), CommitReason::kQuorum);
+    log_.ApplyNext();
+    proposer_.AdvanceHeld(effects_);
+  }
+  ASSERT_EQ(log_.last_index(), log_.applied_index() + 2);
+  EXPECT_TRUE(log_.entries().At(log_.applied_index() + 1).IsWrite());
 }
 
 TEST_F(OpenSessionsTest, AWriteDoesNotWaitBehindAnotherOriginsWholeWindow) {
