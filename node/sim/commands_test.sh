@@ -21,7 +21,7 @@ while compgen -G "$elsewhere/distdb-sim-*" >/dev/null; do sleep 0.1; done
 # No violation: 2,000 log segments; a write without a result; a key that expires during a restore.
 # Also a power cut within a sector of a recording, and an `auth enable` that has not committed.
 # And a member that is declared dead while the cluster is being founded.
-for seed in 1002953 1003714 1003883 1011182 1011199 1024349 1038616; do
+for seed in 1002953 1003714 1003883 1011182 1011199 1024349 1038616 1046308; do
   told=$("$sim" replay --seed=$seed) || fail "$told"
 done
 

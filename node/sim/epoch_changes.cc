@@ -97,11 +97,11 @@ void EpochChanges::Prepare(Act act) {
   if (!is_dead) return;
   std::erase(change_.members, change_.leaver);
   // A cluster that tolerates no fault is founded by all members. Without one of them, the others
-  // could not tell a first start from the loss of their disks.
+  // could not tell a first start from the loss of their disks. Only a write shows that it is done.
   if (RowOf(plan_.mode).faults_max(std::ssize(change_.members) + 1) == 0) {
     for (const Node* const node : change_.members) {
       Persist(plan_, [&] {
-        return StatusOf(RedisConnection(node->access).Call({"GET", "note"}))
+        return StatusOf(RedisConnection(node->access).Call({"DEL", "founded"}))
             .ok();
       });
     }
