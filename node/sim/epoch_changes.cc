@@ -98,7 +98,8 @@ void EpochChanges::Prepare(Act act) {
   std::erase(change_.members, change_.leaver);
   // A cluster that tolerates no fault is founded by all members. Without one of them, the others
   // could not tell a first start from the loss of their disks. Only a write shows that it is done.
-  if (RowOf(plan_.mode).faults_max(std::ssize(change_.members) + 1) == 0) {
+  const auto founders = static_cast<int>(change_.members.size()) + 1;
+  if (RowOf(plan_.mode).faults_max(founders) == 0) {
     for (const Node* const node : change_.members) {
       Persist(plan_, [&] {
         return StatusOf(RedisConnection(node->access).Call({"DEL", "founded"}))
