@@ -317,6 +317,36 @@ TEST_F(RecoveryPartsTest, ANodeDoesNotProposeWhileTooManyAreDown) {
   }
 }
 
+TEST_F(RecoveryPartsTest, ANodeThatStartedEmptyIsNoLongerNewInALaterTransfer) {
+  for (const int nodes : {3, 4, 5}) {
+    config_.nodes = nodes;
+    told_ = Floor(nodes);
+    down_ = NodeSet();
+    const int f = (nodes - 1) / 3;
+    VoteRecovery votes(config_, f + 1, /*absent_max=*/f, /*spare_max=*/1);
+    votes.Start(ProcessNumber(1, /*has_nothing=*/true), /*has_written=*/false);
+    const auto answer = [&](Seq number) {
+      for (const NodeId peer : MembersOf(config_).Without(config_.self)) {
+        if (down_.Contains(peer)) continue;
+        votes.HandleAnswer(peer, With(Recollection{.votes = told_}, number),
+                           *this, effects_);
+      }
+      TickVotes(votes, 30);
+    };
+    TickVotes(votes, 1);
+    EXPECT_TRUE(votes.MayLackAll());
+    answer(ProcessNumber(1, /*has_nothing=*/true));
+    ASSERT_FALSE(votes.IsUnderWay());
+
+    down_.Insert(NodeId(2));
+    votes.Begin(now_);
+    TickVotes(votes, 1);
+    EXPECT_FALSE(votes.MayLackAll()) << nodes;
+    answer(effects_.send.back().message.instance.seq);
+    EXPECT_FALSE(votes.Holds()) << nodes;
+  }
+}
+
 TEST_F(RecoveryPartsTest, ANodeSaysAgainOnlyWhatTwoHaveHeardInThatInstance) {
   const auto said = [&](std::vector<std::pair<uint64_t, Payload>> answers) {
     VoteRecovery votes = StartVotes(5);

@@ -56,7 +56,8 @@ Recollection VoteRecovery::Remember(NodeId from, Seq first, Timestamp promised,
 
 void VoteRecovery::Begin(Time now) {
   if (IsUnderWay()) return;
-  has_lost_ = false;
+  // An earlier round has ended, so the disk now has all that the peers knew of.
+  had_nothing_ = has_lost_ = false;
   first_ = Seq(0);
   questions_ = 0;
   deadline_ = now;
