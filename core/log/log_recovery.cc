@@ -278,11 +278,9 @@ absl::Status ReadFrames(const Directory& directory, PayloadSource* source,
     const std::string name = SegmentName(log.segments[i].number);
     absl::StatusOr<std::unique_ptr<File>> file = directory.Open(name);
     if (!file.ok()) return file.status();
-    const absl::StatusOr<uint64_t> size = (*file)->Size();
-    if (!size.ok()) return size.status();
-    absl::StatusOr<std::string> bytes = (*file)->Read(0, *size);
+    absl::StatusOr<std::string> bytes =
+        ReadSegmentFile(**file, log.segments[i]);
     if (!bytes.ok()) return bytes.status();
-    CorrectSegmentHeader(log.mark.identity, log.segments[i].number, *bytes);
     const bool last = i + 1 == log.segments.size();
     const absl::Status status =
         ReadSegment(*bytes, last ? nullptr : &log.segments[i + 1],
@@ -364,14 +362,7 @@ absl::Status SyncAll(Directory& directory, uint64_t segment_bytes,
                      absl::string_view bytes, RecoveredLog& log) {
   absl::Status status = RenewEnd(directory, segment_bytes, bytes, log);
   if (!status.ok() || log.mark_lags) return status;
-  SyncMarkWriter writer(log.mark);
-  const SyncMarkWriter::Update update =
-      writer.Write(log.mark.first, log.contents.end);
-  status = log.mark_file->Write(update.offset, update.bytes);
-  if (status.ok()) {
-    log.mark = writer.mark();
-    status = log.mark_file->Sync();
-  }
+  status = WriteMark(log.contents.end, log);
   log.mark_lags = absl::IsResourceExhausted(status);
   return log.mark_lags ? absl::OkStatus() : status;
 }
@@ -401,6 +392,26 @@ std::string ReadAroundErrors(const File& file, uint64_t size) {
     bytes.resize(end);
   }
   return bytes;
+}
+
+absl::StatusOr<std::string> ReadSegmentFile(const File& file,
+                                            const SegmentHeader& header) {
+  const absl::StatusOr<uint64_t> size = file.Size();
+  if (!size.ok()) return size.status();
+  absl::StatusOr<std::string> bytes = file.Read(0, *size);
+  if (bytes.ok()) CorrectSegmentHeader(header.identity, header.number, *bytes);
+  return bytes;
+}
+
+absl::Status WriteMark(uint64_t synced, RecoveredLog& log) {
+  SyncMark from = log.mark;
+  from.synced = std::min(from.synced, synced);
+  SyncMarkWriter writer(from);
+  const SyncMarkWriter::Update update = writer.Write(from.first, synced);
+  const absl::Status status = log.mark_file->Write(update.offset, update.bytes);
+  if (!status.ok()) return status;
+  log.mark = writer.mark();
+  return log.mark_file->Sync();
 }
 
 absl::Status RemoveUnneeded(Directory& directory, const std::string& name) {

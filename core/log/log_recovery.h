@@ -67,6 +67,13 @@ struct RecoveredLog {
 // The first `size` bytes. Blocks that the disk cannot read become zeros, which no checksum accepts.
 std::string ReadAroundErrors(const File& file, uint64_t size);
 
+// The whole file of a segment, with its header corrected if one byte of that is corrupted.
+absl::StatusOr<std::string> ReadSegmentFile(const File& file,
+                                            const SegmentHeader& header);
+
+// Writes `synced` to the mark's next slot, even if that lowers it, and syncs the mark.
+absl::Status WriteMark(uint64_t synced, RecoveredLog& log);
+
 // A file that no mark counts in, if it is there. Where there is no room even to
 // remove it, it stays, and a later start removes it.
 absl::Status RemoveUnneeded(Directory& directory, const std::string& name);

@@ -10,7 +10,6 @@
 #include "core/log/log_format.h"
 #include "core/log/log_reader.h"
 #include "core/log/log_reserve.h"
-#include "core/log/sync_mark.h"
 #include "core/record.h"
 
 namespace distdb {
@@ -27,7 +26,7 @@ std::optional<LogContents> ReadAlone(const Directory& directory,
   const auto file = directory.Open(SegmentName(log.segments[index].number));
   if (!file.ok()) return std::nullopt;
   const std::string bytes =
-      (*file)->Read(0, (*file)->Size().value_or(0)).value_or("");
+      ReadSegmentFile(**file, log.segments[index]).value_or("");
   const bool is_last = index + 1 == log.segments.size();
   LogContents contents;
   if (!ReadSegment(bytes, is_last ? nullptr : &log.segments[index + 1],
@@ -61,19 +60,9 @@ std::optional<Cut> FindCut(const Directory& directory,
 
 // In both slots, since either counts if the other is corrupted.
 absl::Status LowerMark(uint64_t position, RecoveredLog& log) {
-  for (int slot = 0; slot < 2; ++slot) {
-    SyncMark lower = log.mark;
-    lower.synced = std::min(lower.synced, position);
-    SyncMarkWriter writer(lower);
-    const SyncMarkWriter::Update update =
-        writer.Write(lower.first, lower.synced);
-    absl::Status status = log.mark_file->Write(update.offset, update.bytes);
-    if (!status.ok()) return status;
-    log.mark = writer.mark();
-    status = log.mark_file->Sync();
-    if (!status.ok()) return status;
-  }
-  return absl::OkStatus();
+  const uint64_t synced = std::min(log.mark.synced, position);
+  const absl::Status status = WriteMark(synced, log);
+  return status.ok() ? WriteMark(synced, log) : status;
 }
 
 // The segment keeps its space, for the next records.

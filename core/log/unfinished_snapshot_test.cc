@@ -7,6 +7,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "core/log/log_format.h"
+#include "core/log/log_recovery.h"
 #include "core/log/segmented_log.h"
 #include "core/record.h"
 #include "core/testing/folder.h"
@@ -52,6 +54,21 @@ TEST_F(UnfinishedSnapshotTest, ItsSegmentsGoBackToTheReserveOfAFullDisk) {
   const SegmentedLog::Opened opened = Open(disk_, 0).value();
   EXPECT_EQ(opened.records.size(), 5u);
   EXPECT_GE(opened.log->reserve_bytes(), 2 * kSegment);
+}
+
+TEST_F(UnfinishedSnapshotTest, ABadByteInASegmentHeaderKeepsNoSpace) {
+  for (uint64_t segment = 2; segment <= 5; ++segment) {
+    for (size_t at = 0; at < kSegmentHeaderBytes; ++at) {
+      Folder disk;
+      WriteMostOfASnapshot(disk);
+      std::string bytes = disk.Read(SegmentName(segment));
+      bytes[at] ^= 0x21;
+      disk.Overwrite(SegmentName(segment), bytes);
+      const auto opened = Open(disk, 0);
+      ASSERT_TRUE(opened.ok()) << opened.status();
+      EXPECT_EQ(opened->records.size(), 5u) << segment << " " << at;
+    }
+  }
 }
 
 TEST_F(UnfinishedSnapshotTest, NoOtherRecordIsDroppedNorAnythingBeforeIt) {
