@@ -331,7 +331,7 @@ void Engine::CompactRecovered(Effects& effects) {
   node_.log.Compact(end);
 }
 
-// A crash right after a snapshot's end has left the log before it.
+// That log was kept for lagging members, or a crash right after the snapshot's end has left it.
 void Engine::DiscardCovered(Effects& effects) {
   const Index covered = snapshotter_.latest().index;
   if (covered == 0 || snapshotter_.HasBegunAnother() ||

@@ -168,7 +168,7 @@ class Engine final : public Replicator {
   // Every member has the log up to `replicated`.
   void Compact(Index replicated);
   void CompactRecovered(Effects& effects);
-  // For LoadFailed::kLastRoom, which a node sends once if it starts on a full disk.
+  // For LoadFailed::kLastRoom: frees all that the latest snapshot covers, without a new one.
   void DiscardCovered(Effects& effects);
   void CompleteSnapshot(Effects& effects);
   void InstallSnapshot(Effects& effects);

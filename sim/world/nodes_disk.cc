@@ -80,13 +80,16 @@ void Nodes::RefuseRecords(NodeId node) {
 void Nodes::Apply(const FreeSpace& request) {
   if (!TellTime(request.node)) return;
   run_.Count(FaultName::kFreeSpace);
-  if ((RowOf(run_.plan.config.mode).commands & kMayTransact) == 0) {
-    return StepNow(
-        request.node,
-        request.sheds
-            ? LoadFailed{LoadFailed::kLastRoom, "the disk is nearly full"}
-            : LoadFailed{Token(0), "a snapshot would free disk space"});
+  if (request.sheds) {
+    StepNow(request.node,
+            LoadFailed{LoadFailed::kLastRoom, "the disk is nearly full"});
   }
+  if ((RowOf(run_.plan.config.mode).commands & kMayTransact) == 0) {
+    if (request.sheds) return;
+    return StepNow(request.node,
+                   LoadFailed{Token(0), "a snapshot would free disk space"});
+  }
+  if (!TellTime(request.node)) return;
   StepNow(request.node,
           request.sheds
               ? LoadFailed{LoadFailed::kShortOfSpace, "the disk is nearly full"}
