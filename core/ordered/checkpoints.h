@@ -30,6 +30,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "core/effects.h"
 #include "core/node_set.h"
 #include "core/ordered/attestations.h"

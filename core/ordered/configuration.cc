@@ -84,8 +84,6 @@ Notary Configuration::notary() const {
 }
 
 bool Configuration::IsNext(const sequence::Entry& entry) const {
-  constexpr size_t kOpeningBodyBytesMax =
-      sequence::kOpeningBytes + sizeof(uint64_t) + 1;
   // The log's digest omits the session number, so only the size tells this from an opening.
   if (!entry.ListsMembers() ||
       BodyOf(entry.payload.bytes()).size() <= kOpeningBodyBytesMax)

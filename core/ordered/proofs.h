@@ -138,6 +138,8 @@ inline absl::string_view BodyOf(absl::string_view signed_bytes) {
 // In entry format 4 a new disk names the DiskVersion that it `replaces`. Before, that is 0.
 std::string WriteOpening(uint64_t process, uint32_t life, bool has_new_disk,
                          uint32_t replaces = 0);
+inline constexpr size_t kOpeningBodyBytesMax =
+    sequence::kOpeningBytes + sizeof(uint64_t) + 1;
 bool IsOpeningOf(uint32_t life, uint32_t replaces, absl::string_view body);
 
 std::string WriteDigest(const Digest& digest);
