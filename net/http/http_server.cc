@@ -79,6 +79,7 @@ struct Exchange {
   bool is_large = false;      // It has a share of the budget, or waits for one.
   std::optional<HttpAnswer> answer;  // The body stays here while it is sent.
   bool was_handed_over = false;
+  Time response_began_at = kNever;  // Of a stream or a large answer.
   // Since when a large answer is being sent, which has no timeout.
   Time may_pause_since = kNever;
   bool is_suspended = false;
@@ -129,8 +130,8 @@ class Server final : public HttpServer, private FdHandler {
   size_t UnsentBytes() const override;
   size_t ResetStalled(size_t bytes, Duration timeout) override;
   void CloseStalled(DescriptorUse use, size_t count, Duration timeout,
-                    Duration late_timeout) override;
-  bool AreMostStalled(Duration timeout) const override;
+                    Duration grace) override;
+  bool AreMostStalled(Duration grace) const override;
   size_t AwaitedDescriptors() const override {
     return door_->AwaitedDescriptors();
   }
@@ -174,6 +175,9 @@ class Server final : public HttpServer, private FdHandler {
   void Resume(Exchange& exchange);
   // For how long its client has left a stream or a large answer unread, if it has.
   std::optional<Duration> StallOf(const Exchange& exchange) const;
+  // Whether that `stall` exceeds, by `grace`, the time for which its client had been reading.
+  bool ExceedsGrace(const Exchange& exchange, Duration stall,
+                    Duration grace) const;
   void Close(Exchange& exchange);
 
   EventLoop& loop_;
@@ -467,7 +471,7 @@ MHD_Result Server::HandOver(Exchange& exchange) {
   }
   if (exchange.answer.has_value()) {
     if (exchange.answer->body.size() > kLongBacklogBytes) {
-      exchange.may_pause_since = loop_.now();
+      exchange.response_began_at = exchange.may_pause_since = loop_.now();
       SetTimeout(exchange.connection, 0);
     }
     return Send(exchange);
@@ -541,6 +545,7 @@ void Server::Say(HttpId id, std::string line) {
   if (exchange.stream == nullptr) {
     if (exchange.answer.has_value()) return;
     exchange.lookout.reset();
+    exchange.response_began_at = loop_.now();
     exchange.stream = std::make_unique<StreamWriter>(
         &loop_, exchange.takes_chunks, [this, &exchange](bool complete) {
           exchange.stream_end = complete ? MHD_CONTENT_READER_END_OF_STREAM
@@ -591,6 +596,12 @@ std::optional<Duration> Server::StallOf(const Exchange& exchange) const {
   return std::min(idle, loop_.now() - since);
 }
 
+bool Server::ExceedsGrace(const Exchange& exchange, Duration stall,
+                          Duration grace) const {
+  const Duration read_for = loop_.now() - exchange.response_began_at - stall;
+  return stall >= grace + read_for;
+}
+
 void Server::Close(Exchange& exchange) {
   if (exchange.stream != nullptr) {
     Abort(exchange.id);
@@ -620,13 +631,14 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
 }
 
 void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
-                          Duration late_timeout) {
+                          Duration grace) {
   if (count == 0) return;
   std::multimap<Duration, Exchange*, std::greater<>> stalled;
   for (const auto& [id, exchange] : exchanges_) {
     if (exchange->is_long != (use == DescriptorUse::kLongHttp)) continue;
     const std::optional<Duration> stall = StallOf(*exchange);
-    if (stall >= (exchange->closes ? late_timeout : timeout))
+    if (!stall.has_value()) continue;
+    if (*stall >= timeout || ExceedsGrace(*exchange, *stall, grace))
       stalled.emplace(*stall, exchange.get());
   }
   for (const auto& [time, exchange] : stalled) {
@@ -640,11 +652,14 @@ void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
   }
 }
 
-bool Server::AreMostStalled(Duration timeout) const {
+bool Server::AreMostStalled(Duration grace) const {
   int64_t majority = 0;
   for (const auto& [id, exchange] : exchanges_) {
-    if (!exchange->is_long && exchange->closes)
-      majority += StallOf(*exchange) >= timeout ? 1 : -1;
+    if (exchange->is_long || !exchange->closes) continue;
+    const std::optional<Duration> stall = StallOf(*exchange);
+    const bool is_stalled =
+        stall.has_value() && ExceedsGrace(*exchange, *stall, grace);
+    majority += is_stalled ? 1 : -1;
   }
   return majority > 0;
 }

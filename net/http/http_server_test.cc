@@ -465,7 +465,7 @@ TEST_P(HttpServerTest, TheLongestStallLosesItsDescriptorsFirstAndAtOnce) {
   }
 }
 
-TEST_P(HttpServerTest, OnlyRequestsThatCameToACrowdedPortGetTheLateTimeout) {
+TEST_P(HttpServerTest, AStalledClientGetsOnlyTheGraceWheneverItCame) {
   std::vector<std::unique_ptr<Stream>> clients;
   while (budget_.Available(DescriptorUse::kShortHttp) >=
          HttpDoor::kTlsDescriptors) {
@@ -475,14 +475,47 @@ TEST_P(HttpServerTest, OnlyRequestsThatCameToACrowdedPortGetTheLateTimeout) {
   const std::string large(32 * 1024 * 1024, 'x');
   server_->Say(posts_.front().first, large);
   server_->Say(posts_.back().first, large);
-  // It does not matter how much a client has read before it stalls.
   for (size_t read = 0; read < large.size() / 8;)
     read += Hear(clients.back(), "x").size();
-  server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/10, kPatience,
-                        /*late_timeout=*/0);
-  ASSERT_TRUE(Turn([&] { return !ended_.empty(); }));
-  EXPECT_THAT(ended_, ::testing::ElementsAre(posts_.back().first));
-  EXPECT_GT(server_->Unread(posts_.front().first), 0u);
+  ASSERT_TRUE(Turn([&] {
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/10,
+                          2 * kPatience, /*grace=*/0);
+    return ended_.size() >= 2;
+  }));
+  EXPECT_THAT(ended_, ::testing::UnorderedElementsAre(posts_.front().first,
+                                                      posts_.back().first));
+}
+
+TEST_P(HttpServerTest, AClientMayPauseForAsLongAsItHasBeenReading) {
+  std::vector<std::unique_ptr<Stream>> clients;
+  while (budget_.Available(DescriptorUse::kShortHttp) >=
+         HttpDoor::kTlsDescriptors) {
+    clients.push_back(Say(Post("/range", "")));
+    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
+  }
+  for (size_t i = 0; i + 1 < posts_.size(); ++i)
+    server_->Answer(posts_[i].first, {.body = "done"});
+  ASSERT_TRUE(Turn([&] { return ended_.size() + 1 == posts_.size(); }));
+  constexpr int kBufferBytes = 128 * 1024;
+  constexpr size_t kBurstBytes = 8 * size_t{kBufferBytes};
+  ASSERT_EQ(setsockopt(clients.back()->socket().get(), SOL_SOCKET, SO_RCVBUF,
+                       &kBufferBytes, sizeof(kBufferBytes)),
+            0);
+  server_->Say(posts_.back().first, std::string(32 * kBurstBytes, 'x'));
+  const Time began = EventLoop::ReadClock();
+  // It reads in bursts, until one of them took less time than all before.
+  for (bool is_checked = false; !is_checked;) {
+    const Time burst_began = EventLoop::ReadClock();
+    server_->Say(posts_.back().first, std::string(kBurstBytes, 'x'));
+    for (size_t read = 0; read < kBurstBytes;)
+      read += Hear(clients.back(), "x").size();
+    const bool seems_stalled = server_->AreMostStalled(0);
+    is_checked =
+        2 * (EventLoop::ReadClock() - burst_began) + 10 * kMillisecond <
+        burst_began - began;
+    EXPECT_FALSE(is_checked && seems_stalled);
+  }
+  EXPECT_TRUE(Turn([&] { return server_->AreMostStalled(0); }));
 }
 
 TEST_P(HttpServerTest, ACrowdedPortClosesTheConnectionAfterAStreamToo) {
@@ -508,7 +541,7 @@ TEST_P(HttpServerTest, OnlyLateClientsCountTowardsMostBeingStalled) {
   EXPECT_FALSE(server_->AreMostStalled(0));
   for (size_t i = posts_.size() * 2 / 3; i < posts_.size(); ++i)
     server_->Say(posts_[i].first, large);
-  EXPECT_TRUE(server_->AreMostStalled(0));
+  EXPECT_TRUE(Turn([&] { return server_->AreMostStalled(0); }));
   EXPECT_FALSE(server_->AreMostStalled(kPatience));
 }
 

@@ -39,10 +39,10 @@ constexpr Duration kAwaitInterval = 20 * kMillisecond;
 constexpr Duration kAwaitMax = 5 * kSecond;
 
 // While HTTP/1 ranges hold even the reserve of descriptors, health checks wait in the accept queue,
-// where they cannot overtake. So clients that came during the shortage get a shorter timeout. It
-// halves while most clients are stalled, or such clients could arrive faster than they are closed.
-constexpr Duration kLateStallTimeMax = 2 * kSecond;
-constexpr Duration kLateStallTimeMin = kLateStallTimeMax / 8;
+// where they cannot overtake. So a client that has not been reading gets a shorter timeout. It
+// halves while most new clients are stalled, or they could arrive faster than they are closed.
+constexpr Duration kStallGraceMax = 2 * kSecond;
+constexpr Duration kStallGraceMin = kStallGraceMax / 8;
 
 // Responses that would otherwise fail may take half of the memory that a node leaves beside
 // memory_max (node/config/memory_limit.h).
@@ -159,22 +159,20 @@ void HttpPort::Reclaim() {
   const bool blocks_accepts = !descriptors_.Admits(DescriptorUse::kShortHttp,
                                                    http_->AwaitedDescriptors());
   const bool are_most_stalled =
-      blocks_accepts && http_->AreMostStalled(late_stall_time_ / 2);
+      blocks_accepts && http_->AreMostStalled(stall_grace_ / 2);
   http_->CloseStalled(DescriptorUse::kShortHttp,
                       descriptors_.TakeDemandFor(DescriptorUse::kShortHttp),
-                      kStallTime,
-                      blocks_accepts ? late_stall_time_ : kStallTime);
-  if (are_most_stalled) late_stall_time_ /= 2;
-  if (!blocks_accepts) late_stall_time_ *= 2;
-  late_stall_time_ =
-      std::clamp(late_stall_time_, kLateStallTimeMin, kLateStallTimeMax);
+                      kStallTime, blocks_accepts ? stall_grace_ : kStallTime);
+  if (are_most_stalled) stall_grace_ /= 2;
+  if (!blocks_accepts) stall_grace_ *= 2;
+  stall_grace_ = std::clamp(stall_grace_, kStallGraceMin, kStallGraceMax);
   http_->CloseStalled(DescriptorUse::kLongHttp,
                       descriptors_.TakeDemandFor(DescriptorUse::kLongHttp),
                       kStallTime, kStallTime);
   http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2),
                      kStallTime);
   reclaim_timer_ =
-      loop_.AddTimer(loop_.now() + late_stall_time_ / 2, [this] { Reclaim(); });
+      loop_.AddTimer(loop_.now() + stall_grace_ / 2, [this] { Reclaim(); });
 }
 
 bool HttpPort::DoResponsesFillMemory() const {

@@ -135,7 +135,7 @@ class HttpPort {
   DescriptorBudget& descriptors_;
   int listener_ = -1;  // Owned by http_.
   TimerId reclaim_timer_;
-  Duration late_stall_time_ = service::kStallTime;  // Reclaim adapts it.
+  Duration stall_grace_ = service::kStallTime;  // Reclaim adapts it.
   Time filled_since_ = kNever;
   std::unique_ptr<EtcdApi> etcd_;
   std::unique_ptr<EtcdGateway> etcd_json_;
