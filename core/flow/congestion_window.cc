@@ -18,19 +18,31 @@ constexpr int kUnqueuedRoundsToRise = 3;
 // A cluster is expected to commit at least so much in an election timeout, which is five targets.
 constexpr size_t kBytesPerTimeout = 256 * 1024;
 
+// A cluster that commits so many times more in about the same time was not queueing.
+constexpr size_t kProofFactor = 4;
+
+size_t LeastInFlight(const CongestionWindow::Round& round) {
+  return std::max(CongestionWindow::kBytesMin, round.write_bytes);
+}
+
 // Whether all nodes seem to be down to their smallest window, or to a single write.
 bool IsNearlyIdle(const CongestionWindow::Round& round) {
-  const size_t least = std::max(CongestionWindow::kBytesMin, round.write_bytes);
+  const size_t least = LeastInFlight(round);
   return round.own_bytes < 2 * least &&
          round.other_bytes <=
              std::min(static_cast<size_t>(round.members) * least,
                       kBytesPerTimeout);
 }
 
+// In the slowest cluster.
+Duration TimePerByte(Duration target) {
+  return std::max<Duration>(5 * target / Duration{kBytesPerTimeout}, 1);
+}
+
 // Whether the round's bytes alone would take so long in the slowest cluster.
 bool MayBeQueue(const CongestionWindow::Round& round, Duration target) {
   const auto bytes = static_cast<Duration>(round.own_bytes + round.other_bytes);
-  return round.latency <= bytes * (5 * target / Duration{kBytesPerTimeout});
+  return round.latency <= bytes * TimePerByte(target);
 }
 
 }  // namespace
@@ -49,7 +61,19 @@ size_t CongestionWindow::Scaled(const Round& round, double factor_max) const {
                              std::min(factor, factor_max));
 }
 
-void CongestionWindow::NoteRound(const Round& round, Time now) {
+size_t CongestionWindow::BytesInTime(const Round& round) const {
+  const Duration limit = timeout_ / 4 * 3;
+  const auto at_measured_rate = static_cast<size_t>(
+      static_cast<double>(round.own_bytes) * static_cast<double>(limit) /
+      static_cast<double>(std::max<Duration>(round.latency, 1)));
+  if (round.latency >= limit) return at_measured_rate;
+  // With slow disks or distant peers, that rate says little about what more bytes would cost.
+  const auto more = static_cast<size_t>((limit - round.latency) /
+                                        TimePerByte(target_) / round.members);
+  return std::max(at_measured_rate, round.own_bytes + more);
+}
+
+void CongestionWindow::AdaptAllowedLatency(const Round& round) {
   const Duration if_idle = std::max(target_, 2 * round.latency + target_ / 4);
   const bool is_alone = round.other_bytes < kBytesMin;
   const bool may_rise = is_alone || !MayBeQueue(round, target_);
@@ -57,12 +81,27 @@ void CongestionWindow::NoteRound(const Round& round, Time now) {
       may_rise ? std::min(unqueued_rounds_ + 1, kUnqueuedRoundsToRise) : 0;
   if (if_idle < allowed_ || (!has_measured_ && may_rise)) {
     allowed_ = if_idle;
+    proof_bytes_.reset();
   } else if (late_rounds_ == kLateRoundsToShrink && round.latency > allowed_ &&
              unqueued_rounds_ == kUnqueuedRoundsToRise && IsNearlyIdle(round)) {
     // In a still slower cluster this is a queue too, which must not double.
     allowed_ = is_alone ? if_idle : round.latency * 5 / 4;
+    proof_bytes_.reset();
+    if (!is_alone) {
+      proof_bytes_ = kProofFactor * static_cast<size_t>(round.members + 1) *
+                     LeastInFlight(round);
+    }
+  } else if (proof_bytes_.has_value() && round.latency <= allowed_ &&
+             round.own_bytes + round.other_bytes >= *proof_bytes_) {
+    allowed_ = std::min(if_idle, allowed_ * 8 / 5);
+    proof_bytes_.reset();
   }
+  allowed_ = std::min(allowed_, std::max(timeout_, target_));
   has_measured_ = true;
+}
+
+void CongestionWindow::NoteRound(const Round& round, Time now) {
+  AdaptAllowedLatency(round);
   if (round.latency <= allowed_) {
     late_rounds_ = 0;
     Grow(round, now);
@@ -79,20 +118,14 @@ void CongestionWindow::Grow(const Round& round, Time now) {
   Round used = round;
   if (round.own_bytes + round.write_bytes > bytes_)
     used.own_bytes = std::max(round.own_bytes, bytes_);
-  const double in_time =
-      0.75 * static_cast<double>(timeout_) /
-      static_cast<double>(std::max<Duration>(round.latency, 1)) *
-      static_cast<double>(round.own_bytes);
   size_t wanted = Scaled(used, /*factor_max=*/2);
   if (!round.is_limited) {
     const size_t share = Scaled(round, /*factor_max=*/2 * round.members) /
                          static_cast<size_t>(round.members);
     wanted = std::max(round.own_bytes, share);
   }
-  const auto scaled = static_cast<double>(wanted);
   // The constant makes the windows of competing nodes converge.
-  const size_t confirmed =
-      static_cast<size_t>(std::min(scaled, in_time)) + kBytesMin / 2;
+  const size_t confirmed = std::min(wanted, BytesInTime(round)) + kBytesMin / 2;
   if (confirmed < bytes_ && now < used_at_ + kUnusedLatencies * allowed_)
     return;
   bytes_ = confirmed;

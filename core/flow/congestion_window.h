@@ -4,7 +4,8 @@
 // bottleneck. The caller times one write after another, and each is a *round*. After a timely round
 // the window grows to what the measured rate delivers within the allowed latency, and at most
 // doubles. After two late rounds in a row it shrinks likewise. A single one may be a hiccup.
-// It never grows so far that, at the measured rate, writes would come close to their timeout.
+// It never grows so far that writes would come close to their timeout, unless the latency is
+// mostly not due to their bytes.
 //
 // A burst reaches all nodes at once. So unless writes have waited for it, a window exceeds what the
 // round has used only up to the node's share of that rate.
@@ -12,7 +13,8 @@
 // The allowed latency is the target, or about twice the idle cluster's latency if that is more.
 // Any quick round lowers it. It rises only if writes are repeatedly late although all nodes
 // together have next to nothing in flight. Otherwise each node would take the others' queue for the
-// idle latency.
+// idle latency. If others write, even that little may be a queue. The allowed latency then rises
+// only by a quarter, until several times as many bytes have committed within it.
 //
 // A node whose writes take longer than the others' would be crowded out. So a window never shrinks
 // below the node's share of what the whole cluster has committed in the round.
@@ -21,6 +23,7 @@
 #define DISTDB_CORE_FLOW_CONGESTION_WINDOW_H_
 
 #include <cstddef>
+#include <optional>
 
 #include "core/types.h"
 
@@ -50,6 +53,9 @@ class CongestionWindow {
  private:
   // What the round's rate delivers within the allowed latency, up to `factor_max` times its bytes.
   size_t Scaled(const Round& round, double factor_max) const;
+  // The most bytes with which writes would stay well within their timeout.
+  size_t BytesInTime(const Round& round) const;
+  void AdaptAllowedLatency(const Round& round);
   void Grow(const Round& round, Time now);
   void Shrink(const Round& round);
 
@@ -62,6 +68,8 @@ class CongestionWindow {
   int late_rounds_ = 0;  // In a row.
   // In a row, with too few bytes to explain their latency.
   int unqueued_rounds_ = 0;
+  // A timely round with so many bytes shows that the last rise was not due to a queue.
+  std::optional<size_t> proof_bytes_;
   Time used_at_;  // When a round last confirmed the whole window.
 };
 

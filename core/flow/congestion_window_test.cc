@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 
 #include "core/types.h"
@@ -40,6 +41,56 @@ TEST(CongestionWindowTest, SomeRoundsThatMissTheQueueDoNotWidenIt) {
 
 TEST(CongestionWindowTest, ALatencyThatNoRoundsBytesExplainWidensIt) {
   EXPECT_GE(WindowAfterRounds(/*period=*/1, /*others=*/0), kWriteBytes);
+}
+
+// Four equal nodes, whose cluster was quick and from now on takes `latency_of` the bytes in flight.
+CongestionWindow AfterSlowdown(size_t write_bytes, const auto& latency_of) {
+  CongestionWindow window(100 * kMillisecond, 2 * kSecond, 1 << 24);
+  Time now;
+  for (int round = 0; round < 40; ++round) {
+    const size_t own =
+        std::max<size_t>(window.bytes() / write_bytes, 1) * write_bytes;
+    const Duration latency = round == 0 ? kMillisecond : latency_of(4 * own);
+    now = now + latency;
+    window.NoteRound({.latency = latency,
+                      .write_bytes = write_bytes,
+                      .own_bytes = own,
+                      .other_bytes = 3 * own,
+                      .members = 4,
+                      .is_limited = true},
+                     now);
+  }
+  return window;
+}
+
+TEST(CongestionWindowTest, ItOpensAgainAfterAllDisksHaveBecomeSlow) {
+  for (const size_t write_bytes : {256, 4'000, 15'000, 30'000}) {
+    for (Duration idle = 200 * kMillisecond; idle <= 1200 * kMillisecond;
+         idle += 200 * kMillisecond) {
+      // At 512 KiB/s, one write of each node would explain that latency.
+      if (idle < static_cast<Duration>(4 * write_bytes) * kSecond / (512 << 10))
+        continue;
+      const CongestionWindow window =
+          AfterSlowdown(write_bytes, [&](size_t) { return idle; });
+      EXPECT_GE(window.bytes(), 500'000u) << write_bytes << " " << idle;
+    }
+  }
+}
+
+TEST(CongestionWindowTest, WritesUnderLoadMayWaitForSyncsThatOthersHaveBegun) {
+  const CongestionWindow window = AfterSlowdown(kWriteBytes, [](size_t bytes) {
+    return (bytes < 32 * kWriteBytes ? 600 : 900) * kMillisecond;
+  });
+  EXPECT_GE(window.bytes(), 50 * kWriteBytes);
+}
+
+TEST(CongestionWindowTest, ItStaysSmallAfterAllLinksHaveBecomeSlow) {
+  for (const Duration per_byte : {4 * kMicrosecond, 10 * kMicrosecond}) {
+    const CongestionWindow window = AfterSlowdown(
+        kWriteBytes,
+        [&](size_t bytes) { return static_cast<Duration>(bytes) * per_byte; });
+    EXPECT_LT(window.bytes(), 2 * kWriteBytes) << per_byte;
+  }
 }
 
 }  // namespace
