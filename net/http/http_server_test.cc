@@ -536,7 +536,7 @@ TEST_P(HttpServerTest, OnlyLateClientsCountTowardsMostBeingStalled) {
     clients.push_back(Say(Post("/range", "")));
     ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
   }
-  const std::string large(32 * 1024 * 1024, 'x');
+  const std::string large(8 * 1024 * 1024, 'x');
   server_->Say(posts_.front().first, large);
   EXPECT_FALSE(server_->AreMostStalled(0));
   for (size_t i = posts_.size() * 2 / 3; i < posts_.size(); ++i)
