@@ -254,7 +254,9 @@ void MemberLinks::HandleRejection(NodeId peer) {
 absl::Status MemberLinks::ReloadKeys(std::shared_ptr<const TlsContext> keys) {
   membership::KeysByNode named;
   for (uint32_t i = 0; i < keys->pins().size(); ++i) {
-    named[NodeId(i)] = ToString(keys->pins()[i]);
+    // Saved members have replaced those of the file, even if the log has yet to confirm them.
+    if (joins_from_ == 0 || NodeId(i) == self())
+      named[NodeId(i)] = ToString(keys->pins()[i]);
   }
   absl::Status refused = tracker_->ReloadKeys(named);
   if (!refused.ok()) return refused;

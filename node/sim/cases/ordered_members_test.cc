@@ -107,6 +107,18 @@ TEST_F(OrderedMembersTest, AReloadChangesNoKeyThatSignsTheLog) {
   }
 }
 
+TEST_F(OrderedMembersTest, AWipedNodeReloadsAlthoughItsFileNamesAReplacedKey) {
+  const std::string config = ReadFile(Path("node-1.textproto"));
+  Kill(4);
+  BringIn(4, {"replace", "4"});
+  LoseVolume(1);
+  for (const int id : {2, 3, 4}) Kill(id);
+  WriteFile(Path("node-1.textproto"), config);
+  Start(1);
+  ASSERT_TRUE(AwaitStatus(1, "this node has no data yet"));
+  EXPECT_TRUE(ReloadSays(1, "SIGHUP: reloaded the users"));
+}
+
 TEST_F(OrderedMembersTest, ANewNodeNamesNoLeaderBeforeItKnowsOne) {
   ASSERT_NO_FATAL_FAILURE(Interrupt({"add"}));
   for (int id = 1; id <= 4; ++id) Kill(id);
