@@ -137,6 +137,10 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
     Duration patience =
         is_soon ? 5 * kSecond + (plan.heal_at - Time(0)) + LongestMessage(plan)
                 : plan.settle_time;
+    // A state transfer syncs the stored values of each request before it sends the next one.
+    if (is_soon && plan.config.mode == Mode::kOrdered &&
+        plan.knobs[static_cast<size_t>(Knob::kWantedValues)] > 0)
+      patience += std::ssize(plan.actions) * plan.disk.fsync_time;
     if (!CatchesUpSoon(plan)) patience = kNever - Time(0);
     return std::make_unique<Totality>(population, verdict, patience);
   });
