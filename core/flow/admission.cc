@@ -218,14 +218,16 @@ void Admission::NoteAnswered(const Reply& reply, Time now) {
 
 void Admission::NoteApplied(const Delivery& delivery) {
   if (delivery.instance.origin == self_) {
+    has_committed_late_ |= timed_out_bytes_ > 0;
     timed_out_bytes_ -= std::min(timed_out_bytes_, delivery.payload.size());
   } else if (timed_.has_value()) {
     timed_->round.other_bytes += delivery.payload.size();
   }
 }
 
-void Admission::EndRound(int members, Time now) {
-  timed_->round.members = members;
+void Admission::EndRound(const ReplicaState& replica, Time now) {
+  timed_->round.members = replica.members;
+  timed_->round.sync_time = replica.sync_time;
   latency_ = timed_->round.latency;
   window_.NoteRound(timed_->round, now);
   timed_.reset();
@@ -264,7 +266,9 @@ void Admission::Serve(Lane& lane, Time now) {
 std::vector<Request> Admission::TakeAdmitted(Time now,
                                              const ReplicaState& replica) {
   // The round ends only here, so that it includes the rest of the timed write's batch.
-  if (timed_.has_value() && timed_->is_answered) EndRound(replica.members, now);
+  if (timed_.has_value() && timed_->is_answered) EndRound(replica, now);
+  // Otherwise each write would get only what the queue has left of its timeout, and miss that too.
+  if (std::exchange(has_committed_late_, false)) progress_at_ = now;
   if (!replica.has_writes || now >= timed_out_until_) timed_out_bytes_ = 0;
   Serve(urgent_, now);
   Serve(ordinary_, now);

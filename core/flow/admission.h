@@ -57,6 +57,7 @@ class Admission {
   struct ReplicaState {
     bool has_writes = false;  // MemoryUse::waiting_writes is not 0.
     int members = 1;
+    Duration sync_time = 0;  // See CongestionWindow::Round.
   };
   // To be called in each event-loop iteration, and by NextDeadline.
   std::vector<Request> TakeAdmitted(Time now, const ReplicaState& replica);
@@ -118,7 +119,7 @@ class Admission {
   void Refuse(const WaitingWrite& write, const absl::Status& why);
   void Shed(Lane& lane, const WaitingWrite& write, Time now);
   void Serve(Lane& lane, Time now);
-  void EndRound(int members, Time now);
+  void EndRound(const ReplicaState& replica, Time now);
 
   const NodeId self_;
   const Duration request_timeout_;
@@ -131,6 +132,8 @@ class Admission {
   // Writes that have timed out still occupy the cluster, until the replica moves on.
   size_t timed_out_bytes_ = 0;
   Time timed_out_until_;
+  bool has_committed_late_ =
+      false;  // One of them, since the last TakeAdmitted.
   std::optional<TimedWrite> timed_;
   Duration latency_ = 0;  // Of the last round.
   Time progress_at_;

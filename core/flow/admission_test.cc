@@ -298,6 +298,25 @@ TEST_F(AdmissionTest, AWriteThatTimedOutKeepsItsRoomUntilTheReplicaMovesOn) {
   EXPECT_EQ(node.TakeAdmitted(now_, {.has_writes = false}).size(), 1u);
 }
 
+TEST_F(AdmissionTest, AfterALateCommitTheNextWriteGetsAWholeTimeout) {
+  clients_ = {{.bytes = 100'000, .sender = {.connection = 1}}};
+  Admission& node = nodes_[0];
+  WriteId late = Send(0);
+  ASSERT_EQ(node.TakeAdmitted(now_, {}).size(), 1u);
+  for (const Duration waited : {kSecond, kTimeout - kMillisecond}) {
+    const WriteId next = Send(0);
+    now_ = now_ + waited;
+    node.NoteAnswered(
+        Answer(late.first, late.second, absl::DeadlineExceededError("")), now_);
+    node.NoteApplied({.payload = Payload(std::string(101'000, 'v'))});
+    const std::vector<Request> admitted =
+        node.TakeAdmitted(now_, {.has_writes = true});
+    ASSERT_EQ(admitted.size(), 1u);
+    EXPECT_EQ(admitted[0].timeout, kTimeout);
+    late = next;
+  }
+}
+
 TEST_F(AdmissionTest, ClientsThatDoNotStateTheirTimeoutsStillGetTheCapacity) {
   for (const int multiple : {2, 10}) {
     for (const Duration other_patience : {kSecond, 2 * kSecond, 5 * kSecond}) {

@@ -15,6 +15,9 @@ constexpr int kLateRoundsToShrink = 2;
 // Writes commit in groups, so a single round may miss most of the queue that it has waited for.
 constexpr int kUnqueuedRoundsToRise = 3;
 
+// In sequence, those that a write waits for included.
+constexpr int kSyncsPerWrite = 4;
+
 // A cluster is expected to commit at least so much in an election timeout, which is five targets.
 constexpr size_t kBytesPerTimeout = 256 * 1024;
 
@@ -55,13 +58,15 @@ CongestionWindow::CongestionWindow(Duration target, Duration timeout,
 
 size_t CongestionWindow::Scaled(const Round& round, double factor_max) const {
   const double factor =
-      static_cast<double>(allowed_) /
+      static_cast<double>(allowed_latency()) /
       static_cast<double>(std::max<Duration>(round.latency, 1));
   return static_cast<size_t>(static_cast<double>(round.own_bytes) *
                              std::min(factor, factor_max));
 }
 
 size_t CongestionWindow::BytesInTime(const Round& round) const {
+  // The allowed latency is limit enough.
+  if (round.latency <= for_syncs_ && for_syncs_ > inferred_) return bytes_max_;
   const Duration limit = timeout_ / 4 * 3;
   const auto at_measured_rate = static_cast<size_t>(
       static_cast<double>(round.own_bytes) * static_cast<double>(limit) /
@@ -74,35 +79,49 @@ size_t CongestionWindow::BytesInTime(const Round& round) const {
 }
 
 void CongestionWindow::AdaptAllowedLatency(const Round& round) {
-  const Duration if_idle = std::max(target_, 2 * round.latency + target_ / 4);
+  const auto twice = [this](Duration idle) {
+    return std::max(target_, 2 * idle + target_ / 4);
+  };
+  lowest_ = std::min(lowest_, round.latency);
+  for_syncs_ = std::min(kSyncsPerWrite * round.sync_time, timeout_ / 10 * 9);
+  const bool is_late = round.latency > allowed_latency();
   const bool is_alone = round.other_bytes < kBytesMin;
   const bool may_rise = is_alone || !MayBeQueue(round, target_);
   unqueued_rounds_ =
       may_rise ? std::min(unqueued_rounds_ + 1, kUnqueuedRoundsToRise) : 0;
-  if (if_idle < allowed_ || (!has_measured_ && may_rise)) {
-    allowed_ = if_idle;
+  const Duration if_idle = twice(round.latency);
+  if (if_idle < inferred_ || (!has_measured_ && may_rise)) {
+    inferred_ = if_idle;
     proof_bytes_.reset();
-  } else if (late_rounds_ == kLateRoundsToShrink && round.latency > allowed_ &&
+  } else if (late_rounds_ == kLateRoundsToShrink && is_late &&
              unqueued_rounds_ == kUnqueuedRoundsToRise && IsNearlyIdle(round)) {
     // In a still slower cluster this is a queue too, which must not double.
-    allowed_ = is_alone ? if_idle : round.latency * 5 / 4;
+    inferred_ = is_alone ? if_idle : round.latency * 5 / 4;
     proof_bytes_.reset();
     if (!is_alone) {
       proof_bytes_ = kProofFactor * static_cast<size_t>(round.members + 1) *
                      LeastInFlight(round);
     }
-  } else if (proof_bytes_.has_value() && round.latency <= allowed_ &&
+  } else if (is_late) {
+    // A lone writer needs two large writes in flight to keep the links busy.
+    const Duration transfer =
+        is_alone
+            ? static_cast<Duration>(round.write_bytes) * TimePerByte(target_)
+            : 0;
+    inferred_ = std::min(
+        inferred_, std::max(inferred_ / 8 * 7, twice(lowest_ + transfer)));
+  } else if (proof_bytes_.has_value() &&
              round.own_bytes + round.other_bytes >= *proof_bytes_) {
-    allowed_ = std::min(if_idle, allowed_ * 8 / 5);
+    inferred_ = std::min(if_idle, inferred_ * 8 / 5);
     proof_bytes_.reset();
   }
-  allowed_ = std::min(allowed_, std::max(timeout_, target_));
+  inferred_ = std::min(inferred_, std::max(timeout_, target_));
   has_measured_ = true;
 }
 
 void CongestionWindow::NoteRound(const Round& round, Time now) {
   AdaptAllowedLatency(round);
-  if (round.latency <= allowed_) {
+  if (round.latency <= allowed_latency()) {
     late_rounds_ = 0;
     Grow(round, now);
   } else {
@@ -110,7 +129,7 @@ void CongestionWindow::NoteRound(const Round& round, Time now) {
     if (late_rounds_ == kLateRoundsToShrink) Shrink(round);
   }
   bytes_ = std::clamp(bytes_, kBytesMin, bytes_max_);
-  DISTDB_CHECK(allowed_ >= target_, "the target is always allowed");
+  DISTDB_CHECK(inferred_ >= target_, "the target is always allowed");
 }
 
 void CongestionWindow::Grow(const Round& round, Time now) {
@@ -126,7 +145,8 @@ void CongestionWindow::Grow(const Round& round, Time now) {
   }
   // The constant makes the windows of competing nodes converge.
   const size_t confirmed = std::min(wanted, BytesInTime(round)) + kBytesMin / 2;
-  if (confirmed < bytes_ && now < used_at_ + kUnusedLatencies * allowed_)
+  if (confirmed < bytes_ &&
+      now < used_at_ + kUnusedLatencies * allowed_latency())
     return;
   bytes_ = confirmed;
   used_at_ = now;

@@ -14,7 +14,11 @@
 // Any quick round lowers it. It rises only if writes are repeatedly late although all nodes
 // together have next to nothing in flight. Otherwise each node would take the others' queue for the
 // idle latency. If others write, even that little may be a queue. The allowed latency then rises
-// only by a quarter, until several times as many bytes have committed within it.
+// only by a quarter, until several times as many bytes have committed within it. A view change can
+// cause such a rise too, and under overload no quick round follows. So each late round takes back
+// a part of the rise, down to twice the lowest latency that this node has seen.
+//
+// A slow local disk needs no such inference: a write is always allowed four of its syncs.
 //
 // A node whose writes take longer than the others' would be crowded out. So a window never shrinks
 // below the node's share of what the whole cluster has committed in the round.
@@ -22,7 +26,9 @@
 #ifndef DISTDB_CORE_FLOW_CONGESTION_WINDOW_H_
 #define DISTDB_CORE_FLOW_CONGESTION_WINDOW_H_
 
+#include <algorithm>
 #include <cstddef>
+#include <limits>
 #include <optional>
 
 #include "core/types.h"
@@ -41,12 +47,14 @@ class CongestionWindow {
     size_t other_bytes = 0;  // Of other nodes' writes that were applied.
     int members = 1;
     bool is_limited = false;  // Writes have waited for the window.
+    Duration sync_time =
+        0;  // What a local sync takes, however little it writes.
   };
 
   CongestionWindow(Duration target, Duration timeout, size_t bytes_max);
 
   size_t bytes() const { return bytes_; }
-  Duration allowed_latency() const { return allowed_; }
+  Duration allowed_latency() const { return std::max(inferred_, for_syncs_); }
 
   void NoteRound(const Round& round, Time now);
 
@@ -63,7 +71,10 @@ class CongestionWindow {
   const Duration timeout_;
   const size_t bytes_max_;
   size_t bytes_ = kBytesMin;
-  Duration allowed_ = target_;
+  Duration inferred_ =
+      target_;  // The allowed latency, as the rounds suggest it.
+  Duration for_syncs_ = 0;
+  Duration lowest_ = std::numeric_limits<Duration>::max();  // Of all rounds.
   bool has_measured_ = false;
   int late_rounds_ = 0;  // In a row.
   // In a row, with too few bytes to explain their latency.

@@ -43,27 +43,36 @@ TEST(CongestionWindowTest, ALatencyThatNoRoundsBytesExplainWidensIt) {
   EXPECT_GE(WindowAfterRounds(/*period=*/1, /*others=*/0), kWriteBytes);
 }
 
-// Four equal nodes, whose cluster was quick and from now on takes `latency_of` the bytes in flight.
-CongestionWindow AfterSlowdown(size_t write_bytes, const auto& latency_of) {
-  CongestionWindow window(100 * kMillisecond, 2 * kSecond, 1 << 24);
+// Four equal nodes, whose cluster takes `latency_of` the bytes in flight.
+void RunRounds(CongestionWindow& window, size_t write_bytes, int rounds,
+               const auto& latency_of, Duration sync_time = 0) {
   Time now;
-  for (int round = 0; round < 40; ++round) {
+  for (int round = 0; round < rounds; ++round) {
     const size_t own =
         std::max<size_t>(window.bytes() / write_bytes, 1) * write_bytes;
-    const Duration latency = round == 0 ? kMillisecond : latency_of(4 * own);
+    const Duration latency = latency_of(4 * own);
     now = now + latency;
     window.NoteRound({.latency = latency,
                       .write_bytes = write_bytes,
                       .own_bytes = own,
                       .other_bytes = 3 * own,
                       .members = 4,
-                      .is_limited = true},
+                      .is_limited = true,
+                      .sync_time = sync_time},
                      now);
   }
+}
+
+// The same in a cluster that was quick before.
+CongestionWindow AfterSlowdown(size_t write_bytes, const auto& latency_of,
+                               Duration sync_time = 0) {
+  CongestionWindow window(100 * kMillisecond, 2 * kSecond, 1 << 24);
+  RunRounds(window, write_bytes, 1, [](size_t) { return kMillisecond; });
+  RunRounds(window, write_bytes, 40, latency_of, sync_time);
   return window;
 }
 
-TEST(CongestionWindowTest, ItOpensAgainAfterAllDisksHaveBecomeSlow) {
+TEST(CongestionWindowTest, ItOpensAgainAfterTheOthersDisksHaveBecomeSlow) {
   for (const size_t write_bytes : {256, 4'000, 15'000, 30'000}) {
     for (Duration idle = 200 * kMillisecond; idle <= 1200 * kMillisecond;
          idle += 200 * kMillisecond) {
@@ -84,12 +93,38 @@ TEST(CongestionWindowTest, WritesUnderLoadMayWaitForSyncsThatOthersHaveBegun) {
   EXPECT_GE(window.bytes(), 50 * kWriteBytes);
 }
 
+TEST(CongestionWindowTest, ASlowLocalDiskWidensItForWritesOfAnySize) {
+  for (const size_t write_bytes : {256, 15'000, 200'000, 700'000}) {
+    for (const Duration sync : {50 * kMillisecond, 500 * kMillisecond}) {
+      const CongestionWindow window = AfterSlowdown(
+          write_bytes, [&](size_t) { return 3 * sync; }, sync);
+      EXPECT_GE(window.bytes(), 2'000'000u) << write_bytes << " " << sync;
+    }
+  }
+}
+
+TEST(CongestionWindowTest, OverloadKeepsNoLatencyThatAnEarlierDelayAllowed) {
+  constexpr size_t kBytes = 15'000;
+  for (const Duration sync : {Duration{0}, 300 * kMillisecond}) {
+    for (const Duration per_byte : {kMicrosecond, 3 * kMicrosecond}) {
+      CongestionWindow window = AfterSlowdown(
+          kBytes, [](size_t) { return 900 * kMillisecond; }, sync);
+      ASSERT_GT(window.allowed_latency(), 900 * kMillisecond);
+      RunRounds(window, kBytes, 80, [&](size_t bytes) {
+        return static_cast<Duration>(bytes) * per_byte;
+      });
+      EXPECT_LT(window.allowed_latency(), 250 * kMillisecond)
+          << sync << " " << per_byte;
+    }
+  }
+}
+
 TEST(CongestionWindowTest, ItStaysSmallAfterAllLinksHaveBecomeSlow) {
   for (const Duration per_byte : {4 * kMicrosecond, 10 * kMicrosecond}) {
     const CongestionWindow window = AfterSlowdown(
         kWriteBytes,
         [&](size_t bytes) { return static_cast<Duration>(bytes) * per_byte; });
-    EXPECT_LT(window.bytes(), 2 * kWriteBytes) << per_byte;
+    EXPECT_LT(window.bytes(), 3 * kWriteBytes) << per_byte;
   }
 }
 

@@ -213,7 +213,8 @@ void ClientBackend::AdmitWrites() {
     stats_.writes_dropped += queued - admission_.queued_writes();
   }
   for (Request& write : admission_.TakeAdmitted(
-           now, {HasWritesUnderWay(), local_.replica().Members().size()})) {
+           now, {HasWritesUnderWay(), local_.replica().Members().size(),
+                 local_.driver().sync_time()})) {
     if (NeedsAuthBarrier(write)) {
       auth_.Hold(std::move(write), users_);
     } else {
