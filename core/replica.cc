@@ -354,8 +354,10 @@ bool Replica::HandleMessage(const Receive& receive, Effects& effects) {
       }
       return false;
     case MessageKind::kWatermark:
+      // In this order, since recovery counts the peers that have told of more, this one included.
+      replicator_->HandleMessage(from, message, effects);
       recovery_->HandleWatermark(from, message.instance);
-      break;
+      return false;
     case MessageKind::kPayload: {
       const InstanceId& id = message.instance;
       if (from != id.origin || !replicator_->LacksSend(id)) break;

@@ -309,6 +309,25 @@ TEST(TransferTest, ANodeWithNothingAnswersNoReadBeforeOthersSpeak) {
   EXPECT_EQ(keys.waited(), 40);
 }
 
+TEST(TransferTest, TheFirstWatermarksOfJustEnoughPeersShowThatANodeLacksAll) {
+  for (const int origin : {0, 1, 2, 3}) {
+    Cluster cluster(4);
+    cluster.Put(origin, "key", "value");
+    cluster.Run();
+    cluster.Crash(2);
+    std::set<std::pair<int, NodeId>> told;
+    cluster.DropWhere([&](const InFlight& sent) {
+      if (sent.to != 3 || sent.message.kind == MessageKind::kHello)
+        return false;
+      return sent.message.kind != MessageKind::kWatermark ||
+             !told.emplace(sent.from, sent.message.instance.origin).second;
+    });
+    LoseDiskAndRestart(cluster, 3);
+    cluster.Run(100 * kMillisecond);
+    EXPECT_TRUE(cluster.replica(3).transfer().HasYetToBegin()) << origin;
+  }
+}
+
 // However long it is alone.
 TEST(TransferTest, ANodeWithNothingThatIsAloneAnswersNoRead) {
   Cluster cluster(4);
