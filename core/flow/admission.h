@@ -132,8 +132,8 @@ class Admission {
   // Writes that have timed out still occupy the cluster, until the replica moves on.
   size_t timed_out_bytes_ = 0;
   Time timed_out_until_;
-  bool has_committed_late_ =
-      false;  // One of them, since the last TakeAdmitted.
+  // One of them has, since the last TakeAdmitted.
+  bool has_committed_late_ = false;
   std::optional<TimedWrite> timed_;
   Duration latency_ = 0;  // Of the last round.
   Time progress_at_;

@@ -47,8 +47,8 @@ class CongestionWindow {
     size_t other_bytes = 0;  // Of other nodes' writes that were applied.
     int members = 1;
     bool is_limited = false;  // Writes have waited for the window.
-    Duration sync_time =
-        0;  // What a local sync takes, however little it writes.
+    // What a local sync takes, however little it writes.
+    Duration sync_time = 0;
   };
 
   CongestionWindow(Duration target, Duration timeout, size_t bytes_max);
@@ -71,8 +71,8 @@ class CongestionWindow {
   const Duration timeout_;
   const size_t bytes_max_;
   size_t bytes_ = kBytesMin;
-  Duration inferred_ =
-      target_;  // The allowed latency, as the rounds suggest it.
+  // The allowed latency is the larger of what the rounds and the local syncs suggest.
+  Duration inferred_ = target_;
   Duration for_syncs_ = 0;
   Duration lowest_ = std::numeric_limits<Duration>::max();  // Of all rounds.
   bool has_measured_ = false;
