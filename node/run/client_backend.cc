@@ -214,7 +214,7 @@ void ClientBackend::AdmitWrites() {
   }
   for (Request& write : admission_.TakeAdmitted(
            now, {HasWritesUnderWay(), local_.replica().Members().size(),
-                 local_.driver().sync_time()})) {
+                 local_.sync_time()})) {
     if (NeedsAuthBarrier(write)) {
       auth_.Hold(std::move(write), users_);
     } else {

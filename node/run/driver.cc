@@ -20,7 +20,6 @@
 #include "core/replica.h"
 #include "core/service/command_bytes.h"
 #include "core/types.h"
-#include "core/way.h"
 
 namespace distdb {
 namespace {
@@ -307,8 +306,6 @@ void Driver::BeginSync(Token token, bool mark) {
   if (!disk_status_.ok()) return;
   syncing_ = true;
   sync_began_ = clock_().monotonic;
-  sync_bytes_ = log_->position() - std::min(sync_position_, log_->position());
-  sync_position_ = log_->position();
   stats_.fsync_latency.Begin(sync_began_);
   sync_token_ = token;
   mark_due_ = kNever;
@@ -330,10 +327,7 @@ void Driver::OnSynced(const absl::Status& status) {
     return;
   }
   const Time now = clock_().monotonic;
-  const Duration took = now - sync_began_;
-  // It rises only by what the bytes cannot explain, or a saturated disk would invite more of them.
-  sync_time_ = std::clamp(sync_time_, took - Way::TimeFor(sync_bytes_), took);
-  stats_.syncs.Add(took);
+  stats_.syncs.Add(now - sync_began_);
   stats_.fsync_latency.End(now);
   stats_.commit_latency.End(now);
   disk_status_ = log_->EndSync();

@@ -169,8 +169,6 @@ class Driver {
   size_t writes_pending() const { return writes_.size(); }
   // When the sync under way began; kNever: there is none.
   Time syncing_since() const { return syncing_ ? sync_began_ : kNever; }
-  // The part of a sync's duration that does not depend on how much it writes.
-  Duration sync_time() const { return sync_time_; }
   // Until a write succeeds.
   bool disk_is_full() const { return disk_full_; }
 
@@ -230,9 +228,6 @@ class Driver {
   // The sync under way: since when, and what is durable when it is done.
   bool syncing_ = false;
   Time sync_began_;
-  uint64_t sync_bytes_ = 0;
-  uint64_t sync_position_ = 0;  // The log's end when it began.
-  Duration sync_time_ = 0;
   Token sync_token_;
   // Whether somebody waits for records that are not written yet; and until when they
   // may stay so if nobody does.

@@ -1,5 +1,6 @@
 #include "node/run/local_replica.h"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
@@ -183,9 +184,21 @@ void LocalReplica::LogHazards() {
 }
 
 void LocalReplica::StartSync() {
+  const uint64_t position = driver().log().position();
+  const uint64_t bytes =
+      position - std::min(position, std::exchange(synced_position_, position));
   sync_->Start(
-      [log = &driver().log()] { return log->Sync(); },
-      [this](const absl::Status& status) { driver().OnSynced(status); });
+      [this, log = &driver().log()] {
+        // On this thread, so that a busy event loop does not pass for a slow disk.
+        const Time began = EventLoop::ReadClock();
+        absl::Status status = log->Sync();
+        sync_took_ = EventLoop::ReadClock() - began;
+        return status;
+      },
+      [this, bytes](const absl::Status& status) {
+        sync_time_.NoteSync(sync_took_, bytes);
+        driver().OnSynced(status);
+      });
 }
 
 std::optional<Payload> LocalReplica::Read(const Payload& on_disk) {

@@ -17,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "core/check.h"
+#include "core/flow/sync_time.h"
 #include "core/log/directory.h"
 #include "core/log/recovered_payloads.h"
 #include "core/membership/weak_quorum.h"
@@ -105,6 +106,7 @@ class LocalReplica {
   }
   // For DriverHost::StartSync.
   void StartSync();
+  Duration sync_time() const { return sync_time_.fixed(); }
   // Waits for a sync that is running. None may be started afterwards.
   void StopSyncing() { sync_->Stop(); }
   // Reads a payload that was left in the log. If that fails, the replica is told.
@@ -137,6 +139,9 @@ class LocalReplica {
   RecoveredPayloads payloads_;
   bool is_replaying_ = false;
   std::unique_ptr<Driver> driver_;
+  flow::SyncTime sync_time_;
+  uint64_t synced_position_ = 0;
+  Duration sync_took_ = 0;  // The sync's thread writes it.
   std::unique_ptr<SyncThread> sync_;
   std::unique_ptr<LogCare> log_care_;
   std::unique_ptr<DiskWatch> disk_;
