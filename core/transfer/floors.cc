@@ -1,12 +1,28 @@
 #include "core/transfer/floors.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "core/largest.h"
 
 namespace distdb::transfer {
+namespace {
+
+int CountReached(const Floor& floor, NodeSet peers, const Streams& streams) {
+  return peers
+      .Where([&](NodeId peer) {
+        const PeerView view = streams.View(peer);
+        return view.up &&
+               std::equal(floor.begin(), floor.end(), view.watermarks.begin(),
+                          std::less_equal());
+      })
+      .size();
+}
+
+}  // namespace
 
 Floor WatermarksOf(const Streams& streams, int nodes) {
   Floor floor;
@@ -118,23 +134,22 @@ Floor Floors::Get(const Streams& streams) const {
 }
 
 bool Floors::HaveEnoughReached(const Streams& streams) const {
-  const Floor floor = Get(streams);
-  int reached = 0;
-  for (const NodeId peer : others_) {
-    const PeerView view = streams.View(peer);
-    bool has_all = view.up;
-    for (size_t i = 0; i < floor.size(); ++i) {
-      has_all = has_all && view.watermarks[i] >= floor[i];
-    }
-    if (has_all) ++reached;
-  }
-  return reached >= proof_;
+  return CountReached(Get(streams), others_, streams) >= proof_;
 }
 
 void Floors::Begin(bool checks, const Streams& streams) {
   checks_ = checks;
   try_.is_part = false;
-  if (!HaveEnoughReached(streams)) Change(streams);
+  // Under load, what peers have told always lags behind this node's own streams. That is no reason
+  // to ask for a part, of which the answers would rarely agree.
+  const Floor own = WatermarksOf(streams, config_.nodes);
+  Floor needed = Get(streams);
+  for (size_t i = 0; i < needed.size() && !checks; ++i) {
+    if (needed[i] <= own[i])
+      needed[i] = Seq(needed[i].value() -
+                      std::min<uint64_t>(needed[i].value(), config_.window));
+  }
+  if (CountReached(needed, others_, streams) < proof_) Change(streams);
 }
 
 void Floors::TryAnother() {

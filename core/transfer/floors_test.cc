@@ -33,7 +33,14 @@ class Told final : public Replicator {
     return *this;
   }
 
-  Seq Watermark(NodeId) const override { return Seq(0); }
+  Told& Own(Floor own) {
+    own_ = std::move(own);
+    return *this;
+  }
+
+  Seq Watermark(NodeId origin) const override {
+    return own_.empty() ? Seq(0) : own_[origin.value()];
+  }
   Seq GoneUpTo(NodeId) const override { return gone_; }
   Seq SilentUpTo(NodeId) const override { return silent_; }
   PeerView View(NodeId peer) const override {
@@ -53,6 +60,7 @@ class Told final : public Replicator {
  private:
   std::vector<Floor> told_;  // By nodes 1, 2, 3.
   bool up_;
+  Floor own_;
   Seq gone_;
   Seq silent_;
 };
@@ -77,6 +85,19 @@ TEST(FloorsTest, TheFirstLiesWhereNobodyNeedsTheNodesVotes) {
 }
 
 // Each of the others lacks one stream, and nobody has all.
+TEST(FloorsTest, PeersWhoseReportsLagALittleAreAskedForTheWholeFloor) {
+  const Config config = ConfigOf(0);
+  for (const size_t ahead : {0, 2, 3}) {
+    Floor own = Of({5, 0, 5, 5});
+    ++own[ahead];
+    Told told({Of({5, 9, 5, 5}), Of({5, 9, 5, 5}), Of({5, 9, 5, 5})});
+    Floors floors(config, kProof);
+    floors.Begin(/*checks=*/false, told.Own(own));
+    own[1] = Seq(9);
+    EXPECT_EQ(floors.Get(told), own) << ahead;
+  }
+}
+
 TEST(FloorsTest, WhatTooFewHaveReachedIsPassedOver) {
   const Config config = ConfigOf(0);
   const Told told({Of({0, 0, 9, 9}), Of({0, 9, 0, 9}), Of({0, 9, 9, 0})});
