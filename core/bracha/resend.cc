@@ -65,9 +65,9 @@ void Engine::SayEarly(NodeSet to, Effects& effects) const {
 bool Engine::MaybeSayGone(NodeId peer, NodeId origin, Effects& effects) const {
   const Seq gone = StreamOf(origin).floor() - 1;
   const Peer& state = peers_[peer.value()];
-  // With f = 1 nobody needs to know (core/transfer/floors.h). Who has lost its disk
+  // With f = 0 nobody needs to know (core/transfer/floors.h). Who has lost its disk
   // tells less than it once did.
-  if (quorums_.f < 2 || !config_.bracha.transfers || !state.HasTold(origin) ||
+  if (quorums_.f == 0 || !config_.bracha.transfers || !state.HasTold(origin) ||
       state.latest()[origin.value()] >= gone) {
     return false;
   }

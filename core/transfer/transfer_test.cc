@@ -328,6 +328,25 @@ TEST(TransferTest, TheFirstWatermarksOfJustEnoughPeersShowThatANodeLacksAll) {
   }
 }
 
+// Otherwise it could insist on a floor for which the peers no longer know the position.
+TEST(TransferTest, ALaggingNodeLearnsWhatItsPeersHaveDropped) {
+  for (const int nodes : {4, 5, 7}) {
+    Cluster cluster(nodes);
+    for (int i = 0; i < 20; ++i) {
+      cluster.Put(0, Key(i), "value");
+      cluster.Settle();
+    }
+    cluster.Run();
+    cluster.DropWhere([](const InFlight& sent) {
+      return sent.to == 3 && sent.message.kind == MessageKind::kCompared;
+    });
+    LoseDiskAndRestart(cluster, 3);
+    cluster.Run(5 * kSecond);
+    EXPECT_GT(cluster.replica(3).replicator().GoneUpTo(NodeId(0)), Seq(0))
+        << nodes;
+  }
+}
+
 // However long it is alone.
 TEST(TransferTest, ANodeWithNothingThatIsAloneAnswersNoRead) {
   Cluster cluster(4);
