@@ -170,14 +170,25 @@ absl::Status RedisClient::SendAndJudge(Property property) {
   const Time sent_at = host::Host::Current()->now();
   const auto sent = std::exchange(queued_, {});
   const auto expected = std::exchange(expected_, {});
+  const host::Process* const process = node_.process;
+  const size_t logged = process == nullptr ? 0 : process->output.size();
   const std::vector<RespValue> replies = redis_.CallAll(sent);
+  // A watched key may have come and gone in what a state transfer has skipped.
+  const bool may_abort = process != nullptr &&
+                         process->output.find("caught up by state transfer",
+                                              logged) != std::string::npos &&
+                         std::ranges::any_of(sent, [](const auto& words) {
+                           return words[0] == "WATCH";
+                         });
   for (size_t i = 0; i < sent.size(); ++i) {
     const std::string exchange =
         absl::StrCat(Quoted(sent[i]), " -> ", Quoted(replies[i]));
     const bool has_failed = IsFailure(replies[i]);
     story_.TellOperation(transcript_.Add(sent_at, node_.name(), exchange),
                          has_failed);
-    if (has_failed) {
+    const bool is_aborted =
+        may_abort && sent[i][0] == "EXEC" && replies[i].type == RespType::kNil;
+    if (has_failed || is_aborted) {
       redis_.Close();  // It may be left in a transaction.
       TakeNewKeys();
       return absl::AbortedError(exchange);
