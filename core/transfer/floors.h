@@ -27,7 +27,7 @@
 //            that lack it and this node vote
 //
 // What a correct node keeps no more, f + 1 correct ones have: it was collected
-// (bracha/retention.h), or skipped by these rules. With f >= 2 nodes say so to who lacks
+// (bracha/retention.h), or skipped by these rules. With f >= 1 nodes say so to who lacks
 // that (Hello::Meaning::kKeepsNoMore). Where some keep it and some do not, and neither are f + 1,
 // the node waits for more peers. That takes more than f that are down, lie or have lost
 // their disks; or payloads so large that a window of them does not fit an origin's share
