@@ -362,7 +362,7 @@ absl::Status SyncAll(Directory& directory, uint64_t segment_bytes,
                      absl::string_view bytes, RecoveredLog& log) {
   absl::Status status = RenewEnd(directory, segment_bytes, bytes, log);
   if (!status.ok() || log.mark_lags) return status;
-  status = WriteMark(log.contents.end, log);
+  status = WriteMark(log.mark, log.contents.end, log);
   log.mark_lags = absl::IsResourceExhausted(status);
   return log.mark_lags ? absl::OkStatus() : status;
 }
@@ -403,9 +403,7 @@ absl::StatusOr<std::string> ReadSegmentFile(const File& file,
   return bytes;
 }
 
-absl::Status WriteMark(uint64_t synced, RecoveredLog& log) {
-  SyncMark from = log.mark;
-  from.synced = std::min(from.synced, synced);
+absl::Status WriteMark(SyncMark from, uint64_t synced, RecoveredLog& log) {
   SyncMarkWriter writer(from);
   const SyncMarkWriter::Update update = writer.Write(from.first, synced);
   const absl::Status status = log.mark_file->Write(update.offset, update.bytes);

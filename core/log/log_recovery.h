@@ -71,8 +71,8 @@ std::string ReadAroundErrors(const File& file, uint64_t size);
 absl::StatusOr<std::string> ReadSegmentFile(const File& file,
                                             const SegmentHeader& header);
 
-// Writes `synced` to the mark's next slot, even if that lowers it, and syncs the mark.
-absl::Status WriteMark(uint64_t synced, RecoveredLog& log);
+// Advances `from` to `synced`, and makes that the log's durable mark.
+absl::Status WriteMark(SyncMark from, uint64_t synced, RecoveredLog& log);
 
 // A file that no mark counts in, if it is there. Where there is no room even to
 // remove it, it stays, and a later start removes it.

@@ -10,6 +10,7 @@
 #include "core/log/log_format.h"
 #include "core/log/log_reader.h"
 #include "core/log/log_reserve.h"
+#include "core/log/sync_mark.h"
 #include "core/record.h"
 
 namespace distdb {
@@ -60,9 +61,10 @@ std::optional<Cut> FindCut(const Directory& directory,
 
 // In both slots, since either counts if the other is corrupted.
 absl::Status LowerMark(uint64_t position, RecoveredLog& log) {
-  const uint64_t synced = std::min(log.mark.synced, position);
-  const absl::Status status = WriteMark(synced, log);
-  return status.ok() ? WriteMark(synced, log) : status;
+  SyncMark lower = log.mark;
+  lower.synced = std::min(lower.synced, position);
+  const absl::Status status = WriteMark(lower, lower.synced, log);
+  return status.ok() ? WriteMark(log.mark, lower.synced, log) : status;
 }
 
 // The segment keeps its space, for the next records.
