@@ -84,7 +84,6 @@ TEST(FloorsTest, TheFirstLiesWhereNobodyNeedsTheNodesVotes) {
   EXPECT_TRUE(floors.is_held());
 }
 
-// Each of the others lacks one stream, and nobody has all.
 TEST(FloorsTest, PeersWhoseReportsLagALittleAreAskedForTheWholeFloor) {
   const Config config = ConfigOf(0);
   for (const size_t ahead : {0, 2, 3}) {
@@ -98,6 +97,7 @@ TEST(FloorsTest, PeersWhoseReportsLagALittleAreAskedForTheWholeFloor) {
   }
 }
 
+// Each of the others lacks one stream, and nobody has all.
 TEST(FloorsTest, WhatTooFewHaveReachedIsPassedOver) {
   const Config config = ConfigOf(0);
   const Told told({Of({0, 0, 9, 9}), Of({0, 9, 0, 9}), Of({0, 9, 9, 0})});

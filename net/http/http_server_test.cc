@@ -111,6 +111,15 @@ class HttpServerTest : public ::testing::TestWithParam<Speech>,
                         "Content-Length: ", body.size(), "\r\n\r\n", body);
   }
 
+  // Posts ranges until no further connection would be accepted.
+  void FillPort(std::vector<std::unique_ptr<Stream>>& clients) {
+    while (budget_.Available(DescriptorUse::kShortHttp) >=
+           HttpDoor::kTlsDescriptors) {
+      clients.push_back(Say(Post("/range", "")));
+      ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
+    }
+  }
+
   // What comes until it has `end`; or all, until the server hangs up.
   std::string Hear(const std::unique_ptr<Stream>& client,
                    const std::string& end = "") {
@@ -418,11 +427,7 @@ TEST_P(HttpServerTest, LargeResponsesAreServedUpToTheLastDescriptor) {
 
 TEST_P(HttpServerTest, AFullPortAsksForOneSlotForEachQueuedConnection) {
   std::vector<std::unique_ptr<Stream>> clients;
-  while (budget_.Available(DescriptorUse::kShortHttp) >=
-         HttpDoor::kTlsDescriptors) {
-    clients.push_back(Say(Post("/range", "{}")));
-    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
-  }
+  ASSERT_NO_FATAL_FAILURE(FillPort(clients));
   EXPECT_EQ(server_->AwaitedDescriptors(), 0u);
   EXPECT_EQ(budget_.TakeDemandFor(DescriptorUse::kShortHttp), 0u);
   for (size_t queued = 1; queued <= 20; ++queued) {
@@ -467,11 +472,7 @@ TEST_P(HttpServerTest, TheLongestStallLosesItsDescriptorsFirstAndAtOnce) {
 
 TEST_P(HttpServerTest, AStalledClientGetsOnlyTheGraceWheneverItCame) {
   std::vector<std::unique_ptr<Stream>> clients;
-  while (budget_.Available(DescriptorUse::kShortHttp) >=
-         HttpDoor::kTlsDescriptors) {
-    clients.push_back(Say(Post("/range", "")));
-    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
-  }
+  ASSERT_NO_FATAL_FAILURE(FillPort(clients));
   const std::string large(32 * 1024 * 1024, 'x');
   server_->Say(posts_.front().first, large);
   server_->Say(posts_.back().first, large);
@@ -488,11 +489,7 @@ TEST_P(HttpServerTest, AStalledClientGetsOnlyTheGraceWheneverItCame) {
 
 TEST_P(HttpServerTest, AClientMayPauseForAsLongAsItHasBeenReading) {
   std::vector<std::unique_ptr<Stream>> clients;
-  while (budget_.Available(DescriptorUse::kShortHttp) >=
-         HttpDoor::kTlsDescriptors) {
-    clients.push_back(Say(Post("/range", "")));
-    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
-  }
+  ASSERT_NO_FATAL_FAILURE(FillPort(clients));
   for (size_t i = 0; i + 1 < posts_.size(); ++i)
     server_->Answer(posts_[i].first, {.body = "done"});
   ASSERT_TRUE(Turn([&] { return ended_.size() + 1 == posts_.size(); }));
@@ -520,22 +517,14 @@ TEST_P(HttpServerTest, AClientMayPauseForAsLongAsItHasBeenReading) {
 
 TEST_P(HttpServerTest, ACrowdedPortClosesTheConnectionAfterAStreamToo) {
   std::vector<std::unique_ptr<Stream>> clients;
-  while (budget_.Available(DescriptorUse::kShortHttp) >=
-         HttpDoor::kTlsDescriptors) {
-    clients.push_back(Say(Post("/range", "")));
-    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
-  }
+  ASSERT_NO_FATAL_FAILURE(FillPort(clients));
   server_->Say(posts_.back().first, "part");
   EXPECT_THAT(Hear(clients.back(), "part"), HasSubstr("Connection: close"));
 }
 
 TEST_P(HttpServerTest, OnlyLateClientsCountTowardsMostBeingStalled) {
   std::vector<std::unique_ptr<Stream>> clients;
-  while (budget_.Available(DescriptorUse::kShortHttp) >=
-         HttpDoor::kTlsDescriptors) {
-    clients.push_back(Say(Post("/range", "")));
-    ASSERT_TRUE(Turn([&] { return posts_.size() == clients.size(); }));
-  }
+  ASSERT_NO_FATAL_FAILURE(FillPort(clients));
   const std::string large(8 * 1024 * 1024, 'x');
   server_->Say(posts_.front().first, large);
   EXPECT_FALSE(server_->AreMostStalled(0));
