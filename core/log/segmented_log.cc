@@ -107,6 +107,7 @@ void SegmentedLog::AddFrame(const Record& record) {
   if (record.kind == RecordKind::kIndex ||
       record.kind == RecordKind::kSnapshotEntries)
     pending_index_bytes_ += frames_.back().size;
+  has_new_snapshot_ |= record.kind == RecordKind::kSnapshotEnd;
 }
 
 // --- Stored values ---
@@ -330,7 +331,7 @@ absl::Status SegmentedLog::BeginSegment() {
 }
 
 void SegmentedLog::Discard(Token before, Token snapshots_before) {
-  reserve_.NoteSnapshot();
+  if (std::exchange(has_new_snapshot_, false)) reserve_.NoteSnapshot();
   values_.DropRunsBefore(snapshots_before);
   Review(policy_);
   const auto needed = std::lower_bound(

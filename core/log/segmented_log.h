@@ -250,6 +250,8 @@ class SegmentedLog final : public ValueLog {
   const LogIdentity identity_;
   const uint64_t segment_bytes_;
   LogReserve reserve_;
+  // Since the last Discard. One without a snapshot must not allow another overdraft.
+  bool has_new_snapshot_ = false;
   bool has_evicted_ = false;  // Since all values could last be read.
   std::deque<SegmentHeader> segments_;
   std::unique_ptr<File> file_;  // Of the last one.

@@ -476,6 +476,46 @@ TEST_F(SegmentedLogTest, ASegmentIsBegunOnlyWithRoomForASnapshotInReserve) {
   EXPECT_EQ(opened.log->reserve_bytes(), 4 * kSegmentBytes);
 }
 
+// Replicas also discard without a snapshot, and do so again and again while their disk is full.
+class OverdraftTest : public SegmentedLogTest {
+ protected:
+  void SetUp() override {
+    ASSERT_TRUE(Write(RecordKind::kEcho) && Write(RecordKind::kEcho));
+    disk_.SetCapacity(disk_.used());
+  }
+  // One record fills a segment.
+  bool Write(RecordKind kind, bool give_up = false) {
+    Record record = RecordOf(++token_, std::string(3000, 'x'));
+    record.kind = kind;
+    log_.Add(record);
+    const SegmentedLog::Room room{
+        .snapshot_bytes = 5000, .give_up = give_up, .may_borrow = true};
+    return log_.Write(room).ok() && Sync(log_).ok();
+  }
+
+  const SegmentedLog::Opened opened_ = Open();
+  SegmentedLog& log_ = *opened_.log;
+  uint64_t token_ = 0;
+};
+
+TEST_F(OverdraftTest, OnlyASnapshotRenewsIt) {
+  ASSERT_TRUE(Write(RecordKind::kEcho));
+  log_.Discard(Token(1));
+  EXPECT_FALSE(Write(RecordKind::kEcho));
+  ASSERT_TRUE(Write(RecordKind::kSnapshotEnd, /*give_up=*/true));
+  log_.Discard(Token(1));
+  EXPECT_TRUE(Write(RecordKind::kEcho));
+  log_.Discard(Token(1));
+  EXPECT_FALSE(Write(RecordKind::kEcho));
+}
+
+TEST_F(OverdraftTest, AnUnlimitedOneOutlastsADiscard) {
+  log_.AllowOverdraft();
+  ASSERT_TRUE(Write(RecordKind::kEcho));
+  log_.Discard(Token(1));
+  EXPECT_TRUE(Write(RecordKind::kEcho) && Write(RecordKind::kEcho));
+}
+
 TEST_F(SegmentedLogTest, TheReserveHasRoomForTheNameOfASegment) {
   disk_.NamesTakeRoom();
   const std::string payload(3000, 'x');

@@ -17,10 +17,10 @@
 // frees the entries that are kept in memory for that one. Nor does a large *index* wait, which only
 // names the long values: a restart loads it much faster than it replays the writes.
 //
-// On a full disk, one is due as soon as it frees a fair part of what it takes,
-// and it is then *urgent*: the replica takes on nothing new until it is
-// complete, so that the room which the driver has kept for it suffices. Where
-// little would be freed, writing one again and again would help nobody.
+// On a full disk, one is due as soon as it frees a fair part of what it takes. It is then *urgent*,
+// and so is one that is wanted or under way: the replica takes on nothing new until it is complete,
+// so that the room which the driver has kept for it suffices. Where little would be freed, writing
+// one again and again would help nobody.
 //
 // What was given up, or cut off by a crash, stays in the log until one is
 // complete. Once another one has begun behind it, it counts as log.
@@ -96,7 +96,7 @@ class SnapshotPace {
     const size_t least = std::min(log_bytes_max_ / 16, kWorthBytes);
     const size_t worth = std::max(least, last_bytes_ / 4);
     // Small keys take more room in a snapshot than in the log.
-    if (under_way || (log_bytes_ + void_bytes_ >= worth && Frees(0)))
+    if (under_way || wanted_ || (log_bytes_ + void_bytes_ >= worth && Frees(0)))
       urgent_ = true;
   }
   bool urgent() const { return urgent_; }

@@ -87,6 +87,16 @@ TEST(SnapshotPaceTest, OneUnderWayBecomesUrgentWhenTheDiskIsFull) {
   EXPECT_TRUE(pace.urgent());
 }
 
+// It cannot begin until the refused write fits, and only an urgent one gets the reserve for that.
+TEST(SnapshotPaceTest, OneThatIsWantedBecomesUrgentWhenTheDiskIsFull) {
+  SnapshotPace pace(kLogBytes);
+  WriteSnapshot(pace, 40'000);
+  pace.Want();
+  EXPECT_FALSE(pace.urgent());
+  pace.Refused(/*under_way=*/false);
+  EXPECT_TRUE(pace.urgent());
+}
+
 // As where a leader's snapshot is on its way, and each time the link breaks.
 TEST(SnapshotPaceTest, ThoseThatWereGivenUpAreWorthACompleteOne) {
   SnapshotPace pace(kLogBytes);
