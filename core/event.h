@@ -96,8 +96,8 @@ struct Loaded {
 // kept for lagging members, which then need a state transfer.
 //
 // In mode ordered, peers cause snapshots too. So kLastRoom asks for none, and says that those of
-// the next minute should free these entries: the disk may have no room for a second one. In modes
-// bracha and broadcast it frees, at once, the payloads that are kept for absent members.
+// the next minute should free these entries: the disk may have no room for a second one. In the
+// other modes it frees at once what the last snapshot covers, even if absent members lack it.
 //
 // kRoom asks for nothing, and says that the disk would now take about `room_bytes` of records.
 struct LoadFailed {

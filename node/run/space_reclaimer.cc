@@ -85,7 +85,6 @@ void SpaceReclaimer::Turn(Time now) {
   if (driver_.replica().IsApplying()) return;
   SegmentedLog& log = driver_.log();
   const uint64_t snapshot_bytes = driver_.SnapshotBytes();
-  const bool is_first_turn = !snapshot_at_.has_value();
   if (std::exchange(snapshot_at_, driver_.snapshot_at()) !=
       driver_.snapshot_at())
     stored_bytes_ = snapshot_bytes;
@@ -95,11 +94,9 @@ void SpaceReclaimer::Turn(Time now) {
        .free_bytes = disk_.free_bytes().value_or(0),
        .is_between_snapshots = now >= driver_.snapshot_at() + kSecond / 2});
   driver_.RefillReserve();
-  // In mode raft only once: a full follower that kept discarding its log did not catch up.
-  if ((driver_.replica().config().mode != Mode::kRaft || is_first_turn) &&
-      (log.is_on_reserve() ||
-       (driver_.disk_is_full() && !driver_.HasLogOrder()) ||
-       disk_.free_bytes().value_or(UINT64_MAX) < snapshot_bytes)) {
+  if (log.is_on_reserve() ||
+      (driver_.disk_is_full() && !driver_.HasLogOrder()) ||
+      disk_.free_bytes().value_or(UINT64_MAX) < snapshot_bytes) {
     driver_.Handle(LoadFailed{LoadFailed::kLastRoom,
                               "the next snapshot needs the reserve"});
   }
