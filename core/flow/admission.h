@@ -132,7 +132,7 @@ class Admission {
   // Writes that have timed out still occupy the cluster, until the replica moves on.
   size_t timed_out_bytes_ = 0;
   Time timed_out_until_;
-  // One of them has, since the last TakeAdmitted.
+  // Whether one of them has committed since the last TakeAdmitted.
   bool has_committed_late_ = false;
   std::optional<TimedWrite> timed_;
   Duration latency_ = 0;  // Of the last round.

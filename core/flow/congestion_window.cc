@@ -82,7 +82,8 @@ void CongestionWindow::AdaptAllowedLatency(const Round& round) {
   const auto twice = [this](Duration idle) {
     return std::max(target_, 2 * idle + target_ / 4);
   };
-  lowest_ = std::min(lowest_, round.latency);
+  const bool is_first = !lowest_.has_value();
+  lowest_ = std::min(lowest_.value_or(round.latency), round.latency);
   for_syncs_ = std::min(kSyncsPerWrite * round.sync_time, timeout_ / 10 * 9);
   const bool is_late = round.latency > allowed_latency();
   const bool is_alone = round.other_bytes < kBytesMin;
@@ -90,7 +91,7 @@ void CongestionWindow::AdaptAllowedLatency(const Round& round) {
   unqueued_rounds_ =
       may_rise ? std::min(unqueued_rounds_ + 1, kUnqueuedRoundsToRise) : 0;
   const Duration if_idle = twice(round.latency);
-  if (if_idle < inferred_ || (!has_measured_ && may_rise)) {
+  if (if_idle < inferred_ || (is_first && may_rise)) {
     inferred_ = if_idle;
     proof_bytes_.reset();
   } else if (late_rounds_ == kLateRoundsToShrink && is_late &&
@@ -109,14 +110,13 @@ void CongestionWindow::AdaptAllowedLatency(const Round& round) {
             ? static_cast<Duration>(round.write_bytes) * TimePerByte(target_)
             : 0;
     inferred_ = std::min(
-        inferred_, std::max(inferred_ / 8 * 7, twice(lowest_ + transfer)));
+        inferred_, std::max(inferred_ / 8 * 7, twice(*lowest_ + transfer)));
   } else if (proof_bytes_.has_value() &&
              round.own_bytes + round.other_bytes >= *proof_bytes_) {
     inferred_ = std::min(if_idle, inferred_ * 8 / 5);
     proof_bytes_.reset();
   }
   inferred_ = std::min(inferred_, std::max(timeout_, target_));
-  has_measured_ = true;
 }
 
 void CongestionWindow::NoteRound(const Round& round, Time now) {

@@ -28,7 +28,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <limits>
 #include <optional>
 
 #include "core/types.h"
@@ -74,9 +73,8 @@ class CongestionWindow {
   // The allowed latency is the larger of what the rounds and the local syncs suggest.
   Duration inferred_ = target_;
   Duration for_syncs_ = 0;
-  Duration lowest_ = std::numeric_limits<Duration>::max();  // Of all rounds.
-  bool has_measured_ = false;
-  int late_rounds_ = 0;  // In a row.
+  std::optional<Duration> lowest_;  // Of all rounds.
+  int late_rounds_ = 0;             // In a row.
   // In a row, with too few bytes to explain their latency.
   int unqueued_rounds_ = 0;
   // A timely round with so many bytes shows that the last rise was not due to a queue.

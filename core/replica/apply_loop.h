@@ -37,6 +37,7 @@ namespace distdb {
 class ApplyLoop {
  public:
   static constexpr Duration kRepairPatience = 30 * kSecond;
+  static constexpr Duration kRepairOverdue = kRepairPatience * 2 / 3;
 
   // All of it outlives the loop.
   struct Uses {
@@ -54,9 +55,10 @@ class ApplyLoop {
 
   bool is_busy() const { return !work_.done(); }
   bool awaits_repair() const { return slicer_.awaited().has_value(); }
-  // Whether it is in the last third of kRepairPatience.
+  // Whether it has waited for kRepairOverdue.
   bool IsRepairOverdue(Time now) const {
-    return awaits_repair() && now + kRepairPatience / 3 >= gives_up_at_;
+    return awaits_repair() &&
+           now >= gives_up_at_ - (kRepairPatience - kRepairOverdue);
   }
 
   // Applies what was delivered before a restart. Only a damaged value leaves it busy.

@@ -79,9 +79,8 @@ struct Exchange {
   bool is_large = false;      // It has a share of the budget, or waits for one.
   std::optional<HttpAnswer> answer;  // The body stays here while it is sent.
   bool was_handed_over = false;
-  Time response_began_at = kNever;  // Of a stream or a large answer.
-  // Since when a large answer is being sent, which has no timeout.
-  Time may_pause_since = kNever;
+  // Of a stream, or of a large answer while it is sent. That one has no timeout.
+  Time response_began_at = kNever;
   bool is_suspended = false;
   std::unique_ptr<StreamWriter> stream;
   std::unique_ptr<StreamWriter>
@@ -212,10 +211,11 @@ MHD_Result OnRequest(void* server, MHD_Connection* connection, const char* url,
 void OnCompleted(void* server, MHD_Connection* connection, void** seen,
                  MHD_RequestTerminationCode how) {
   if (*seen == nullptr) return;
+  auto* const exchange = static_cast<Exchange*>(*seen);
   if (how == MHD_REQUEST_TERMINATED_COMPLETED_OK &&
-      static_cast<Exchange*>(*seen)->may_pause_since != kNever)
+      exchange->stream == nullptr && exchange->response_began_at != kNever)
     SetTimeout(connection, HttpServer::kPatienceSeconds);
-  static_cast<Server*>(server)->OnCompleted(static_cast<Exchange*>(*seen));
+  static_cast<Server*>(server)->OnCompleted(exchange);
   *seen = nullptr;
 }
 
@@ -471,7 +471,7 @@ MHD_Result Server::HandOver(Exchange& exchange) {
   }
   if (exchange.answer.has_value()) {
     if (exchange.answer->body.size() > kLongBacklogBytes) {
-      exchange.response_began_at = exchange.may_pause_since = loop_.now();
+      exchange.response_began_at = loop_.now();
       SetTimeout(exchange.connection, 0);
     }
     return Send(exchange);
@@ -588,7 +588,7 @@ size_t Server::UnsentBytes() const {
 std::optional<Duration> Server::StallOf(const Exchange& exchange) const {
   const Time since = exchange.stream != nullptr
                          ? exchange.stream->stalled_since()
-                         : exchange.may_pause_since;
+                         : exchange.response_began_at;
   if (since == kNever) return std::nullopt;
   const uint64_t guest = clients_.at(exchange.connection).guest;
   const Duration idle = guest == 0 ? SendIdleTime(SocketOf(exchange.connection))
@@ -606,7 +606,7 @@ void Server::Close(Exchange& exchange) {
   if (exchange.stream != nullptr) {
     Abort(exchange.id);
   } else {
-    exchange.may_pause_since = kNever;
+    exchange.response_began_at = kNever;
     shutdown(SocketOf(exchange.connection), SHUT_RDWR);
   }
   door_->Drop(clients_.at(exchange.connection).guest);

@@ -117,8 +117,7 @@ void Nodes::TellClock(NodeId node, NodeId peer) {
   if (has_effects_) effects_.Clear();
   host.replica->Step(clock, effects_);
   // A real node whose repair is overdue would now recover as after a lost disk. This one waits on.
-  if (host.awaits_repair_since <=
-      host.owed.told() - ApplyLoop::kRepairPatience * 2 / 3)
+  if (host.awaits_repair_since <= host.owed.told() - ApplyLoop::kRepairOverdue)
     effects_.differs = false;
   DISTDB_CHECK(!effects_.differs, "no bit flips in a simulated memory");
   has_effects_ = !effects_.empty();
