@@ -1,6 +1,7 @@
 #include "sim/world/byte_log.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -124,6 +125,7 @@ absl::Status ByteLog::Start(absl::Span<const Record> records, size_t discarded,
                      why.substr(0, why.find(';'))));
   }
   log_ = std::move(opened->log);
+  recovered_end_ = log_->position();
   log_->values().SetExit([](const absl::Status&) { throw ValueLost(); });
   std::vector<Record>& found = opened->records;
   gone_ = records.size() - std::min(found.size(), records.size());
@@ -274,8 +276,17 @@ void ByteLog::EndProcess(const ProcessEnd& end, DrawBelow draw) {
   }
 }
 
+std::vector<uint64_t> ByteLog::RecordsIn(absl::string_view segment) const {
+  std::vector<uint64_t> frames = FramesIn(segment);
+  const absl::StatusOr<SegmentHeader> header = DecodeSegmentHeader(segment);
+  if (!header.ok() || recovered_end_ <= header->begin) return frames;
+  const uint64_t end = kSegmentHeaderBytes + recovered_end_ - header->begin;
+  *std::prev(std::upper_bound(frames.begin(), frames.end(), end)) = end;
+  return frames;
+}
+
 void ByteLog::Settle(const ProcessEnd& end, Content& last, DrawBelow draw) {
-  const std::vector<uint64_t> frames = FramesIn(last.memory);
+  const std::vector<uint64_t> frames = RecordsIn(last.memory);
   // A planted bug may have put fewer there than there should be.
   const size_t count = frames.size() - 1;
   const size_t first = count - std::min(count, end.at_risk);

@@ -120,14 +120,18 @@ class ByteLog final : public ValueLog {
   absl::StatusOr<SegmentedLog::Opened> Open() const;
   // The file of the last segment.
   std::shared_ptr<Content> Last() const;
+  // Where its records begin, and where the last one ends. The copies of values that a start has
+  // kept are durable, even if the record after them was lost.
+  std::vector<uint64_t> RecordsIn(absl::string_view segment) const;
   // What is at risk gets to the disk, or is lost.
-  static void Settle(const ProcessEnd& end, Content& last, DrawBelow draw);
+  void Settle(const ProcessEnd& end, Content& last, DrawBelow draw);
 
   const LogIdentity identity_;
   const Options options_;
   std::unique_ptr<Folder> folder_ = std::make_unique<Folder>();
   std::unique_ptr<SegmentedLog> log_;  // Null between processes.
   std::vector<Record> recovered_;
+  uint64_t recovered_end_ = 0;  // The log's position at this process's start.
   bool is_syncing_ = false;
   // So many records were gone when this process began: the log's own numbers are
   // less by that.

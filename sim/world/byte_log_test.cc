@@ -6,6 +6,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/log/crc32c.h"
+#include "core/value.h"
 #include "gtest/gtest.h"
 #include "sim/choice/mix.h"
 
@@ -85,6 +87,29 @@ TEST(ByteLogTest, WhatIsNotSyncedIsCutExactlyWhateverItLooksLike) {
           ASSERT_TRUE(read.ok()) << read;
         }
       }
+    }
+  }
+}
+
+TEST(ByteLogTest, CopiesThatOutliveTheirRecordSurviveTheNextCrash) {
+  const std::string bytes(40, 'v');
+  const Record run{
+      .token = Token(3),
+      .kind = RecordKind::kSnapshotEntries,
+      .payload =
+          Payload("run", {Value::InMemory(Digest(), Crc32c(bytes), bytes)})};
+  for (size_t at_risk = 0; at_risk <= 1; ++at_risk) {
+    for (uint64_t seed = 0; seed < 50; ++seed) {
+      ByteLog log(NodeId(2), {.tears = true});
+      ASSERT_TRUE(log.Start({}, 0).ok());
+      Commit(log, 1, 2);
+      ASSERT_TRUE(log.Write({&run, 1}, {}).ok());
+      log.EndProcess({.at_risk = 1, .tail = Damage::kTorn}, Draws{seed});
+      ASSERT_TRUE(log.Start(Records(1, 2), 0).ok());
+      ASSERT_TRUE(log.Write(Records(3, 2 + at_risk), {}).ok());
+      log.EndProcess({.at_risk = at_risk}, Draws{seed});
+      const absl::Status read = log.Start(Records(1, 2), 0);
+      ASSERT_TRUE(read.ok()) << read;
     }
   }
 }
