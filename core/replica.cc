@@ -558,10 +558,11 @@ void Replica::CompleteApplied(Effects& effects) {
 size_t Replica::SnapshotBytesMax() const {
   const size_t bytes = replicator_->SnapshotBytesMax();
   if (bytes == 0) return 0;
-  // An entry may take more than the write that made it, by far: a SETRANGE says
-  // only where the zeros end.
-  return std::max(
-      bytes, store_.snapshot_bytes() + replicator_->Memory().open_payloads);
+  // An entry takes more than the write that made it if its key is short, or after a SETRANGE. Such
+  // a snapshot frees less than it takes, and the one after it needs that difference too.
+  const size_t entries = store_.snapshot_bytes();
+  return std::max(bytes, entries + replicator_->Memory().open_payloads) +
+         (entries - std::min(entries, bytes));
 }
 
 Time Replica::NextDeadline() const {

@@ -160,7 +160,7 @@ class Replica {
   }
   // See Replicator.
   bool IsMakingRoom() const { return replicator_->IsMakingRoom(); }
-  // The same, and at least what the store takes there now.
+  // The same, and at least what the store takes there now: the room to reserve for snapshots.
   size_t SnapshotBytesMax() const;
   // How it gets what it lacks from its peers.
   const transfer::Transfer& transfer() const;

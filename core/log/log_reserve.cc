@@ -62,8 +62,7 @@ absl::Status LogReserve::MakeRoomFor(absl::FunctionRef<absl::Status()> write) {
 
 uint64_t LogReserve::BytesForSnapshot(const Room& room) const {
   if (room.snapshot_bytes == 0) return 0;
-  // Its segments are not full, each ends in a partly used block, and other records stand between
-  // its own.
+  // Each segment has a header and a partly used block, and other records stand between its own.
   const uint64_t usable =
       segment_bytes_ - std::min<uint64_t>(segment_bytes_ / 12, 256 * 1024);
   return (room.snapshot_bytes / usable + 3) * segment_bytes_;
@@ -114,6 +113,13 @@ absl::Status LogReserve::Lend(const Demand& demand, uint64_t file_bytes,
     if (kept < full) Keep(std::min(before, full)).IgnoreError();
     return status;
   }
+}
+
+void LogReserve::Grow(const Demand& demand) {
+  if (file_ == nullptr || is_borrowed_ || demand.room.give_up ||
+      demand.has_many_values)
+    return;
+  is_borrowed_ = !Keep(std::max(bytes_, FullBytes(demand))).ok();
 }
 
 absl::Status LogReserve::Recall(const Demand& demand) {

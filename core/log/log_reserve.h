@@ -60,6 +60,9 @@ class LogReserve {
   // Calls `create` until there is room for its file, and lends as little as possible for that.
   absl::Status Lend(const Demand& demand, uint64_t file_bytes,
                     absl::FunctionRef<absl::Status()> create);
+  // For a write within a segment, as short keys make the snapshot grow faster than the log. What
+  // the disk has no room for counts as borrowed.
+  void Grow(const Demand& demand);
   // Takes back what this write may not borrow. ResourceExhausted if the disk has no room for that.
   absl::Status Recall(const Demand& demand);
   // Takes back all that was borrowed or given up, as far as the disk has room.

@@ -255,10 +255,17 @@ absl::Status SegmentedLog::TryWrite(const Room& room) {
     const absl::Status kept = reserve_.Recall(DemandOf(room));
     if (!kept.ok()) return kept;
   }
-  const bool fits = !is_left_ && FileBytes() + pending_.size() <= file_size_;
+  // The reserve has no room for unused ends of segments, so a snapshot's write may grow the file.
+  const uint64_t needed = room.give_up ? 1 : pending_.size();
+  const bool fits = !is_left_ && FileBytes() + needed <= file_size_;
   // A segment begins only where all before it is on disk.
   const bool may_begin = synced_ == written_.position();
-  if (fits || !may_begin) return WriteToLast();
+  if (fits || !may_begin) {
+    const bool is_freeing =
+        first_needed_ > segments_.front().number || !unneeded_.empty();
+    if (!is_freeing) reserve_.Grow(DemandOf(room));
+    return WriteToLast();
+  }
   if (room.give_up) return BeginSegment();
   return reserve_.Lend(
       DemandOf(room),

@@ -463,7 +463,7 @@ TEST_F(SegmentedLogTest, ASegmentIsBegunOnlyWithRoomForASnapshotInReserve) {
   const SegmentedLog::Opened opened = open();
   EXPECT_EQ(opened.log->reserve_bytes(), 4 * kSegmentBytes);
   token = opened.log->last().value() + 1;
-  for (int i = 0; i < 4; ++i) {
+  for (int i = 0; i < 5; ++i) {
     EXPECT_EQ(write(*opened.log, token++, true), absl::StatusCode::kOk);
   }
   EXPECT_EQ(opened.log->reserve_bytes(), 0u);
@@ -472,8 +472,45 @@ TEST_F(SegmentedLogTest, ASegmentIsBegunOnlyWithRoomForASnapshotInReserve) {
   // What the snapshot has made free is kept for the next one before anything.
   opened.log->Discard(Token(token - 2));
   ASSERT_TRUE(Sync(*opened.log).ok());
-  EXPECT_EQ(write(*opened.log, token++, false), absl::StatusCode::kOk);
+  EXPECT_EQ(write(*opened.log, token++, false),
+            absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(opened.log->reserve_bytes(), 4 * kSegmentBytes);
+  disk.SetCapacity(disk.used() + kSegmentBytes);
+  EXPECT_EQ(write(*opened.log, token++, false), absl::StatusCode::kOk);
+}
+
+TEST_F(SegmentedLogTest, ASnapshotFitsItsReserveWhateverTheSizeOfItsRecords) {
+  constexpr uint64_t kSnapshotBytes = 40 * kSegmentBytes;
+  for (uint64_t size = 900; size < 2 * kSegmentBytes; size += 300) {
+    Folder disk;
+    const SegmentedLog::Opened opened =
+        *SegmentedLog::Open(disk.NewDirectory(), kIdentity, kSegmentBytes);
+    const auto write = [&](uint64_t bytes, bool give_up) {
+      SegmentedLog& log = *opened.log;
+      log.Add(RecordOf(log.last().value() + 1, std::string(bytes, 'x')));
+      return log.Write({kSnapshotBytes, give_up}).ok() && Sync(log).ok();
+    };
+    ASSERT_TRUE(write(3000, false) && write(3000, false));
+    disk.SetCapacity(disk.used());
+    for (uint64_t bytes = size; bytes <= kSnapshotBytes; bytes += size)
+      ASSERT_TRUE(write(size, /*give_up=*/true)) << size;
+  }
+}
+
+TEST_F(SegmentedLogTest, TheReserveGrowsWithTheSnapshotWithinASegment) {
+  const SegmentedLog::Opened opened = Open();
+  SegmentedLog& log = *opened.log;
+  const auto write = [&](size_t bytes, uint64_t snapshot_bytes) {
+    log.Add(RecordOf(log.last().value() + 1, std::string(bytes, 'x')));
+    return log.Write({snapshot_bytes}).ok() && Sync(log).ok();
+  };
+  ASSERT_TRUE(write(3000, 1) && write(3000, 1));
+  ASSERT_TRUE(write(10, 10 * kSegmentBytes));
+  EXPECT_GT(log.reserve_bytes(), 10 * kSegmentBytes);
+  EXPECT_FALSE(log.is_on_reserve());
+  disk_.SetCapacity(disk_.used());
+  ASSERT_TRUE(write(10, 12 * kSegmentBytes));
+  EXPECT_TRUE(log.is_on_reserve());
 }
 
 // Replicas also discard without a snapshot, and do so again and again while their disk is full.
