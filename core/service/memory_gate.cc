@@ -156,13 +156,11 @@ std::optional<NodeId> MemoryGate::ShortOfMemory(uint64_t used) const {
 
 std::optional<uint64_t> MemoryGate::ReliefPercent(size_t added_memory,
                                                   uint64_t max) const {
-  // Less would free no segment of the log.
-  constexpr size_t kWorthDiskBytes = 16 << 20;
   // Compacting stored values frees no memory.
   const KeyHistory& history = *store_->history();
   const size_t in_memory = history.HeapBytes() + added_memory;
   if (in_memory <= max / 32 &&
-      (history.bytes() <= kWorthDiskBytes || !IsClusterShortOfDisk()))
+      (history.bytes() <= disk_.segment_bytes || !IsClusterShortOfDisk()))
     return std::nullopt;
   const bool is_large =
       history.retention().follows_memory && in_memory > max / 2;

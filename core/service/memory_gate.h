@@ -91,6 +91,8 @@ class MemoryGate {
     bool holds_values = false;
     // It has no room for more data, but still for deletes.
     bool is_short = false;
+    // Of the log. Compacting a smaller history would free no segment.
+    uint64_t segment_bytes = 16 << 20;
   };
   void NoteDisk(Disk own, NodeSet voters) {
     disk_ = own;

@@ -165,8 +165,10 @@ void LocalReplica::Turn() {
   reclaimer().Turn(loop_.now());
   damaged_keys().Turn(loop_.now());
   disk().Turn();
-  memory().NoteDisk({disk().holds_values(), disk().is_short()},
-                    driver().log().bytes() + disk().free_bytes().value_or(0));
+  const SegmentedLog& log = driver().log();
+  memory().NoteDisk(
+      {disk().holds_values(), disk().is_short(), log.segment_bytes()},
+      log.bytes() + disk().free_bytes().value_or(0));
   memory().Turn();
   if (loop_.now() >= check_hazards_at_) LogHazards();
 }

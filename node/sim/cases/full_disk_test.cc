@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -138,11 +139,12 @@ TEST(FullDiskTest, AllDisksMayBeFullAtOnce) {
 }
 
 // Each batch has 100 keys, with values that stay in memory.
-std::vector<std::string> BatchOf(const std::string& command, int batch) {
+std::vector<std::string> BatchOf(const std::string& command, int batch,
+                                 size_t value_bytes = 300) {
   std::vector<std::string> words{command};
   for (int key = 0; key < 100; ++key) {
     words.push_back(absl::StrCat(batch, "/", key));
-    if (command == "MSET") words.emplace_back(300, 'v');
+    if (command == "MSET") words.emplace_back(value_bytes, 'v');
   }
   return words;
 }
@@ -250,6 +252,53 @@ TEST(FullDiskTest, RestartsLendNoMoreOfTheReserveToWritesThatAddData) {
         << cluster.Told(1);
   }
 }
+
+// The flag says whether the store keeps an MVCC history.
+using TinyKeysTest = ::testing::TestWithParam<std::pair<ReplicationMode, bool>>;
+
+// Their snapshot is larger than the log that it replaces, and with a history deletes enlarge it.
+TEST_P(TinyKeysTest, DeletesFreeTheDiskWheneverItWasFilled) {
+  const auto [mode, has_history] = GetParam();
+  for (int filled_at = 50; filled_at <= 290; filled_at += 30) {
+    TestCluster cluster(1,
+                        "segment_bytes: 65536 snapshot_log_bytes: 262144 "
+                        "http_address: '127.0.0.1:0'",
+                        mode);
+    RespClient redis =
+        *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+    const auto write = [&](const std::string& command, int batch) {
+      const auto reply =
+          redis.Call(BatchOf(command, batch, /*value_bytes=*/1), kTestPatience);
+      return reply.ok() && reply->type != RespType::kError;
+    };
+    int batches = 0;
+    for (; batches < filled_at; ++batches) {
+      ASSERT_TRUE(Eventually([&] { return write("MSET", batches); }));
+      if (batches == 0 && has_history) {
+        HttpPoster(HttpEndpoint(cluster.Told(1)), "/v3/kv/range",
+                   R"({"key":"AA=="})")
+            .Hear();
+      }
+    }
+    MachineOf(cluster.ConfigFlag(1)).disk.LeaveFree(0);
+    while (write("MSET", batches++)) {
+    }
+    for (int batch = 0; batch < batches; ++batch) {
+      ASSERT_TRUE(Eventually([&] { return write("DEL", batch); }))
+          << batch << " of " << filled_at << cluster.Told(1);
+    }
+    for (int batch = 0; batch < 10; ++batch) {
+      ASSERT_TRUE(Eventually([&] { return write("MSET", batch); }))
+          << filled_at << cluster.Told(1);
+    }
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    Modes, TinyKeysTest,
+    ::testing::Values(std::pair(BRACHA, false), std::pair(BROADCAST, false),
+                      std::pair(RAFT, false), std::pair(RAFT, true),
+                      std::pair(ORDERED, false), std::pair(ORDERED, true)));
 
 struct FullFollower {
   ReplicationMode mode = RAFT;
