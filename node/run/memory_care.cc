@@ -144,7 +144,9 @@ void MemoryCare::Turn() {
   if (!may_compact && replica.EntryFormat() < kEntryFormat4) return;
   std::optional<etcd::Request> request;
   // What the last compaction has left may be enough, once it is freed.
-  if (history->first() == history->FirstOf(history->compacted()))
+  // While a snapshot makes room it would be refused, and deletes would get ahead of its retry.
+  if (history->first() == history->FirstOf(history->compacted()) &&
+      !replica.IsMakingRoom())
     request = gate_.Relief(used(), replica.EntryFormat() < kEntryFormat4,
                            /*has_full_peer=*/!stalled_.empty());
   if (request.has_value()) {
