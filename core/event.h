@@ -97,7 +97,7 @@ struct Loaded {
 //
 // In mode ordered, peers cause snapshots too. So kLastRoom asks for none, and says that those of
 // the next minute should free these entries: the disk may have no room for a second one. In the
-// other modes it frees at once what the last snapshot covers, even if absent members lack it.
+// other modes, or if the disk is full, it frees at once what the last snapshot covers.
 //
 // kRoom asks for nothing, and says that the disk would now take about `room_bytes` of records.
 struct LoadFailed {

@@ -159,6 +159,33 @@ TEST_P(FreeingCheckpointsTest, OneThatAPeerRequestsFreesTheLogOfAShortNode) {
   EXPECT_GT(DiskBytes(2), 200'000u);
 }
 
+TEST_P(FreeingCheckpointsTest, AFullDiskFreesWhatAnEarlierOneHasKept) {
+  Ask(0, LoadFailed::kFreeSpace);
+  for (const int node : {1, 2}) {
+    Put("kept");
+    // The second one has to find in its records what it may free.
+    if (node == 2) {
+      cluster_.Crash(node);
+      cluster_.Restart(node);
+      cluster_.Run(15 * kSecond);
+    }
+    ASSERT_GT(DiskBytes(node), 200'000u);
+    cluster_.FillDisk(node);
+    cluster_.Call(0, Write{{{MutationKind::kPut, "other", "v"}}}, kMillisecond);
+    cluster_.Run(10 * kMillisecond);
+    for (int second = 0; second < 2; ++second) Ask(node, LoadFailed::kLastRoom);
+    EXPECT_LT(DiskBytes(node), 10'000u) << node;
+    cluster_.Crash(node);
+    cluster_.EmptyDisk(node);
+    cluster_.Restart(node);
+    cluster_.Run(15 * kSecond);
+    EXPECT_EQ(cluster_.Get(node, "k"), "kept");
+  }
+  cluster_.Restart(kDown);
+  cluster_.Run(15 * kSecond);
+  EXPECT_EQ(cluster_.Get(kDown, "k"), "kept");
+}
+
 TEST_P(FreeingCheckpointsTest, AFollowerThatWasFullCatchesUpInGrowingSteps) {
   cluster_.Restart(kDown);
   cluster_.Run(15 * kSecond);

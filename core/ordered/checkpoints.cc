@@ -136,6 +136,16 @@ void Checkpoints::FreeSpace(bool is_short) {
   writer_.WantSpace();
 }
 
+// The latest checkpoint may have begun before the disk filled, and have used up the reserve.
+void Checkpoints::ShedIfFull(Effects& effects) {
+  if (!node_.wal.journal().full() || shed_index_ >= latest_index()) return;
+  if (IsLatestUnstable()) return AskForAttestations(effects);
+  shed_index_ = latest_index();
+  pinned_ = pinned_if_shed_;
+  discarded_ = {};
+  CompactLog();
+}
+
 void Checkpoints::MaybeStart(Effects& effects) {
   requests_.MaybePropose(effects);
   if (rank_ == kOptionalRank && !transfer_.IsWriting() &&
@@ -174,15 +184,19 @@ void Checkpoints::Start(const State& state, bool is_local, Effects& effects) {
       .configurations = node_.configuration.history()};
   // Records are not in log order: a draft is written before it joins the log.
   compactor_.BeginSnapshot(node_.wal.journal().FirstPending());
-  for (Index i = std::max(header.base.index, entries.base()) + 1;
-       i <= entries.durable(); ++i) {
-    compactor_.Pin(entries.RecordOf(i));
-  }
+  const auto pin = [&](Index after, Index last) {
+    for (Index i = std::max(after, entries.base()) + 1;
+         i <= std::min(last, entries.durable()); ++i)
+      compactor_.Pin(entries.RecordOf(i));
+  };
+  pin(state.place.index, entries.durable());
   for (const Draft& draft : fetcher_.endorsed()) {
     for (const Draft::Item& item : draft.items) {
       if (item.token != Token()) compactor_.Pin(item.token);
     }
   }
+  next_pinned_if_shed_ = compactor_.pinned();
+  pin(header.base.index, state.place.index);
   writer_.Begin(Payload(WriteCheckpointHeader(header)), effects);
   writing_ = {.number = writer_.number(),
               .index = state.place.index,
@@ -234,6 +248,7 @@ bool Checkpoints::NoteDurable(const Record& record) {
   if (is_complete) {
     shed_index_ = sheds_ ? latest_index() : 0;
     pinned_ = compactor_.pinned();
+    pinned_if_shed_ = next_pinned_if_shed_;
     discarded_ = {};
     // Nobody downloads the checkpoints of a node that does not vote.
     if (!node_.configuration.IsVoter()) store_.SetStable(shed_index_);
@@ -262,13 +277,19 @@ void Checkpoints::FindFirstNeeded(absl::Span<const Record> records) {
   const Index index = latest_index();
   const Index needed = std::min(log_.entries().base() + 1, index);
   Token first;
+  Token first_if_shed;
   for (const Record& record : records) {
     if (record.token >= writer_.begin()) return;
     if (record.kind != RecordKind::kHeld) continue;
     const Index held = ReadNumbers<HeldRecord>(record.digest).index;
     if (held >= needed && first == Token(0)) first = record.token;
+    if (held >= index && first_if_shed == Token(0))
+      first_if_shed = record.token;
     // That entry was durable when the checkpoint began, so its header covers all earlier records.
-    if (held == index) pinned_ = first;
+    if (held == index) {
+      pinned_ = first;
+      pinned_if_shed_ = first_if_shed;
+    }
   }
 }
 
@@ -335,7 +356,8 @@ void Checkpoints::Offer(NodeId peer, Effects& effects) {
 }
 
 void Checkpoints::AskForAttestations(Effects& effects) const {
-  if (!IsLogTooLarge() || !IsLatestUnstable()) return;
+  const bool needs_room = IsLogTooLarge() || node_.wal.journal().full();
+  if (!needs_room || !IsLatestUnstable()) return;
   node_.Send(node_.OtherVoters(),
              Get{.index = store_.all().back().index, .count = 0}, effects);
 }
@@ -361,7 +383,7 @@ void Checkpoints::HandleLoaded(const Record& record, Effects& effects) {
 void Checkpoints::HandleLoadFailed(Token token, Effects& effects) {
   if (token == LoadFailed::kLastRoom) {
     short_until_ = node_.now + CheckpointRequests::kPeriod;
-    return;
+    return ShedIfFull(effects);
   }
   if (token == LoadFailed::kFreeSpace || token == LoadFailed::kShortOfSpace) {
     FreeSpace(token == LoadFailed::kShortOfSpace ||

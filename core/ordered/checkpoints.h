@@ -119,7 +119,7 @@ class Checkpoints {
   // one: then a bit has flipped here, in memory or on the way to the disk.
   bool CompareWithPeers();
   void CompactLog();
-  // The log may be over its hard limit only because an attestation was lost.
+  // The log may be over its hard limit, or fill the disk, only because an attestation was lost.
   void AskForAttestations(Effects& effects) const;
   // Frees the records that neither recovery nor a kept checkpoint needs.
   void DiscardRecords(Effects& effects);
@@ -129,7 +129,8 @@ class Checkpoints {
     archive(compactor_, store_, is_due_, rank_, writing_, state_, sum_,
             pieces_written_, requested_since_, last_request_at_,
             taken_on_request_, applied_at_, requests_, short_until_, sheds_,
-            shed_index_, pinned_, discarded_);
+            shed_index_, pinned_, pinned_if_shed_, discarded_,
+            next_pinned_if_shed_);
   }
 
  private:
@@ -142,6 +143,7 @@ class Checkpoints {
   void Start(const State& state, bool is_local, Effects& effects);
   void Abort();
   void FreeSpace(bool is_short);
+  void ShedIfFull(Effects& effects);
   void TakeIfAskedForLong(NodeId peer);
   void Clean() { store_.Clean(replicated_index(), node_.now, IdleTime()); }
   Index latest_index() const { return empty() ? 0 : store_.all().back().index; }
@@ -167,14 +169,16 @@ class Checkpoints {
   int rank_ = 0;  // Of the checkpoint that is due or being written.
   // Until then this node is short of space, and keeps no entries before a stable checkpoint.
   Time short_until_;
-  // Of the latest checkpoint: its index if it was taken then, and the first record that recovery
-  // from it needs.
+  // Of the latest checkpoint: its index if the entries up to it are shed, and the first record that
+  // recovery from it needs, with and without those entries.
   Index shed_index_ = 0;
   Token pinned_;
+  Token pinned_if_shed_;
   // The oldest checkpoint, and whether that index was compacted, at the last discard since then.
   std::pair<Token, bool> discarded_;
   // The checkpoint being written.
   bool sheds_ = false;
+  Token next_pinned_if_shed_;
   Checkpoint writing_;
   State state_;
   StateSum sum_;

@@ -20,6 +20,7 @@
 #include "core/ordered/choice.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
+#include "core/ordered/proofs.h"
 #include "core/snapshot/snapshot.h"
 #include "core/types.h"
 
@@ -48,8 +49,8 @@ class Replayer {
   }
 
   void StartFrom(const CheckpointHeader& header);
-  // Returns false for a record of another kind.
-  bool Replay(const Record& record);
+  absl::Status ReplayAll(absl::Span<const Record> records);
+  bool Has(const Place& place) const { return chain_.Has(place); }
   absl::StatusOr<RecoveredState> Finish();
 
  private:
@@ -59,6 +60,8 @@ class Replayer {
     bool is_verified = false;
   };
 
+  // Returns false for a record of another kind.
+  bool Replay(const Record& record);
   void ReplayEntry(const Record& record);
   void ReplaySeal(const Record& record);
   void ReplayView(const ViewRecord& record);
@@ -102,6 +105,19 @@ void Replayer::StartFrom(const CheckpointHeader& header) {
   chain_.Begin(header.base);
   // A crash right after a state transfer leaves no record of this view, but votes in it may follow.
   InstallFirstView();
+}
+
+absl::Status Replayer::ReplayAll(absl::Span<const Record> records) {
+  for (const Record& record : records) {
+    const InstanceId& id = record.instance;
+    if (id.epoch != config_.epoch ||
+        id.origin.value() >= static_cast<uint32_t>(config_.nodes)) {
+      return NoSuchInstance(record);
+    }
+    if (!Replay(record) && !IsOfSnapshot(record.kind))
+      return OfAnotherMode(record);
+  }
+  return absl::OkStatus();
 }
 
 bool Replayer::Replay(const Record& record) {
@@ -355,24 +371,25 @@ absl::StatusOr<RecoveredState> RecoverState(const Config& config,
                                             absl::Span<const Record> records,
                                             const EntryValidator& validator,
                                             Configuration& configuration) {
-  Replayer replayer(config, validator, configuration);
+  std::optional<CheckpointHeader> header;
+  std::optional<State> attested;  // Only this has the digest of its entry.
   if (const std::optional<SnapshotPlace> place = FindSnapshot(records)) {
     const Record& begin = records[place->begin];
-    const auto header =
-        ReadCheckpointHeader(begin.payload.bytes(), config.nodes);
+    header = ReadCheckpointHeader(begin.payload.bytes(), config.nodes);
     if (!header.has_value()) return OfAnotherCluster(begin);
-    replayer.StartFrom(*header);
+    attested = ReadState(records[place->end].payload.bytes(), config.nodes);
   }
-  for (const Record& record : records) {
-    const InstanceId& id = record.instance;
-    if (id.epoch != config.epoch ||
-        id.origin.value() >= static_cast<uint32_t>(config.nodes)) {
-      return NoSuchInstance(record);
-    }
-    if (!replayer.Replay(record) && !IsOfSnapshot(record.kind))
-      return OfAnotherMode(record);
+  while (true) {
+    Replayer replayer(config, validator, configuration);
+    if (header.has_value()) replayer.StartFrom(*header);
+    const absl::Status replayed = replayer.ReplayAll(records);
+    if (!replayed.ok()) return replayed;
+    if (!attested.has_value() || header->base == attested->place ||
+        replayer.Has(attested->place))
+      return replayer.Finish();
+    // A full disk has since freed the entries before the checkpoint.
+    header->base = attested->place;
   }
-  return replayer.Finish();
 }
 
 }  // namespace distdb::ordered
