@@ -91,8 +91,10 @@ class MemoryGate {
     bool holds_values = false;
     // It has no room for more data, but still for deletes.
     bool is_short = false;
+    // It is full or hangs.
+    bool is_stalled = false;
     // Of the log. Compacting a smaller history would free no segment.
-    uint64_t segment_bytes = 16 << 20;
+    uint64_t segment_bytes = 0;
   };
   void NoteDisk(Disk own, NodeSet voters) {
     disk_ = own;

@@ -195,6 +195,16 @@ TEST_F(FullStoreTest, HistoryGivesWayToDataAndKeepsItsNewerPart) {
   EXPECT_EQ(store_.history()->bytes() / (kLarge / 10), 2u);
 }
 
+TEST_F(FullStoreTest, TheMemoryOfAStalledNodeCompactsNothingButAPeersDoes) {
+  for (int i = 0; i < 5; ++i) PutTenth("k");
+  gate_.NoteDisk({.is_stalled = true}, NodeSet::FirstN(3));
+  EXPECT_FALSE(gate_.Admits(Put(1), kLarge));
+  gate_.NoteRefused(Put(1));
+  EXPECT_FALSE(gate_.Relief(kLarge).has_value());
+  gate_.Hear({NodeId(1), kLarge, kLarge}, "key");
+  EXPECT_TRUE(gate_.Relief(kLarge).has_value());
+}
+
 TEST_F(FullStoreTest, HistoryGivesWayOnAFullDiskHoweverLargeMemoryIs) {
   MemoryGate gate(kSelf, uint64_t{1} << 40, &kAnyPeer, &store_);
   for (int key = 0; key < 20; ++key)

@@ -166,9 +166,11 @@ void LocalReplica::Turn() {
   damaged_keys().Turn(loop_.now());
   disk().Turn();
   const SegmentedLog& log = driver().log();
-  memory().NoteDisk(
-      {disk().holds_values(), disk().is_short(), log.segment_bytes()},
-      log.bytes() + disk().free_bytes().value_or(0));
+  memory().NoteDisk({.holds_values = disk().holds_values(),
+                     .is_short = disk().is_short(),
+                     .is_stalled = driver().disk_is_full() || disk().hangs(),
+                     .segment_bytes = log.segment_bytes()},
+                    log.bytes() + disk().free_bytes().value_or(0));
   memory().Turn();
   if (loop_.now() >= check_hazards_at_) LogHazards();
 }
