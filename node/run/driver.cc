@@ -169,6 +169,7 @@ void Driver::Step(const Event& event) {
   }
   CarryOut();
   effects_.Clear();
+  MaybeClearDiskFull();
 }
 
 void Driver::CarryOut() {
@@ -277,7 +278,9 @@ void Driver::Persist() {
   const Token first = log_->first_pending();
   const Time began = clock_().monotonic;
   const absl::Status status = log_->Write(RoomForSnapshots());
-  if (first != Token(0)) refused_bytes_ = status.ok() ? 0 : unwritten_bytes_;
+  if (first != Token(0))
+    refused_bytes_ =
+        status.ok() ? std::nullopt : std::optional(unwritten_bytes_);
   unwritten_bytes_ = 0;
   if (absl::IsResourceExhausted(status)) {
     if (first != Token(0)) Refuse(first, std::string(status.message()));
@@ -292,11 +295,7 @@ void Driver::Persist() {
     // The entries before its first record are applied only once that is durable.
     is_amid_snapshot_ = snapshot_begin_ <= held_.durable() && !has_end_;
   }
-  // While a snapshot makes room, nothing else is taken.
-  if (disk_full_ && first != Token(0) && !replica_->IsMakingRoom()) {
-    host_->OnDisk("");
-    disk_full_ = false;
-  }
+  MaybeClearDiskFull();
   stats_.commit_latency.Begin(began);
   BeginSync(log_->last(), /*mark=*/false);
 }
@@ -347,6 +346,14 @@ void Driver::Refuse(Token first, const std::string& why) {
   // The snapshot that gets the reserve must free what lagging members would pin.
   if (!was_making_room && replica_->IsMakingRoom() && HasLogOrder())
     Step(LoadFailed{LoadFailed::kShortOfSpace, why});
+}
+
+// This must not wait for a client's write, which a load balancer would not send to a full node.
+void Driver::MaybeClearDiskFull() {
+  if (!disk_full_ || refused_bytes_.has_value() || replica_->IsMakingRoom())
+    return;
+  disk_full_ = false;
+  host_->OnDisk("");
 }
 
 void Driver::Release() {

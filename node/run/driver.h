@@ -132,7 +132,7 @@ class Driver {
     return log_->position() - snapshot_position_;
   }
   // Of the records that wait for a full disk.
-  uint64_t refused_bytes() const { return refused_bytes_; }
+  uint64_t refused_bytes() const { return refused_bytes_.value_or(0); }
   // What a snapshot of the store would take now.
   uint64_t SnapshotBytes() const;
   // While the cluster can do without this node, only a snapshot that fits gets the reserve. One
@@ -169,7 +169,7 @@ class Driver {
   size_t writes_pending() const { return writes_.size(); }
   // When the sync under way began; kNever: there is none.
   Time syncing_since() const { return syncing_ ? sync_began_ : kNever; }
-  // Until a write succeeds.
+  // From a refused write until one succeeds and no snapshot is making room.
   bool disk_is_full() const { return disk_full_; }
 
   // How far the replica's time is behind, as it stands still within a turn.
@@ -209,6 +209,7 @@ class Driver {
   void BeginSync(Token token, bool mark);
   void MaybeSyncMark(Time now);
   void Refuse(Token first, const std::string& why);
+  void MaybeClearDiskFull();
   // Sends what no longer waits for the disk.
   void Release();
   void AnswerAll();
@@ -237,7 +238,7 @@ class Driver {
   Time mark_due_ = kNever;
   bool disk_full_ = false;
   uint64_t unwritten_bytes_ = 0;
-  uint64_t refused_bytes_ = 0;
+  std::optional<uint64_t> refused_bytes_;  // Unless the last write succeeded.
   bool is_dispensable_ = false;
   bool is_amid_snapshot_ = false;  // A part of the store has been written.
   // The last record when Mend was called, until that has been done.

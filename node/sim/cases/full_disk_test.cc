@@ -155,6 +155,14 @@ void WriteBatches(RespClient& redis, const std::string& command, int first,
     ASSERT_TRUE(redis.Call(BatchOf(command, batch), kTestPatience).ok());
 }
 
+// The first call begins the history.
+std::string RevisionAt(const Endpoint& http) {
+  const std::string reply =
+      HttpPoster(http, "/v3/kv/range", R"({"key":"AA=="})").Hear();
+  const size_t at = reply.find(R"("revision":")") + 12;
+  return reply.substr(at, reply.find('"', at) - at);
+}
+
 TEST(FullDiskTest, ALeaderWhoseDataOutgrowsItsReserveKeepsItsLog) {
   for (const int batches : {40, 60, 80}) {
     TestCluster cluster(4, "segment_bytes: 65536 http_address: '127.0.0.1:0'",
@@ -162,15 +170,9 @@ TEST(FullDiskTest, ALeaderWhoseDataOutgrowsItsReserveKeepsItsLog) {
     const int full = cluster.AwaitLeader();
     const int other = full == 1 ? 2 : 1;
     const Endpoint http = HttpEndpoint(cluster.Told(other));
-    const auto revision = [&] {
-      const std::string reply =
-          HttpPoster(http, "/v3/kv/range", R"({"key":"AA=="})").Hear();
-      const size_t at = reply.find(R"("revision":")") + 12;
-      return reply.substr(at, reply.find('"', at) - at);
-    };
     ASSERT_TRUE(
         Eventually([&] { return Put(*cluster, other, "key", "a").ok(); }));
-    revision();  // This begins the history.
+    RevisionAt(http);
     RespClient redis =
         *RespClient::Connect(cluster->endpoint(other), kTestPatience);
     WriteBatches(redis, "MSET", 0, 80);
@@ -184,7 +186,7 @@ TEST(FullDiskTest, ALeaderWhoseDataOutgrowsItsReserveKeepsItsLog) {
         << cluster.Told(full);
     WriteBatches(redis, "DEL", 1, batches);
     HttpPoster(http, "/v3/kv/compaction",
-               absl::StrCat(R"({"revision":")", revision(), "\"}"))
+               absl::StrCat(R"({"revision":")", RevisionAt(http), "\"}"))
         .Hear();
     EXPECT_TRUE(Eventually([&] {
       return Put(*cluster, full, "key", "b").ok();
@@ -253,6 +255,103 @@ TEST(FullDiskTest, RestartsLendNoMoreOfTheReserveToWritesThatAddData) {
   }
 }
 
+// A load balancer sends no write to a node that is not ready. Mode ordered refuses no write here.
+TEST(FullDiskTest, ANodeThatHasMadeRoomIsReadyWithoutAnotherWrite) {
+  for (const auto& [mode, nodes] : {std::pair(RAFT, 1),
+                                    {RAFT, 3},
+                                    {BRACHA, 1},
+                                    {BRACHA, 4},
+                                    {BROADCAST, 1},
+                                    {BROADCAST, 4}}) {
+    TestCluster cluster(nodes,
+                        "segment_bytes: 65536 snapshot_log_bytes: 16777216 "
+                        "http_address: '127.0.0.1:0'",
+                        mode);
+    RespClient redis =
+        *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+    const auto write = [&] {
+      const auto reply = redis.Call(BatchOf("MSET", 0), kTestPatience);
+      return reply.ok() && reply->type != RespType::kError;
+    };
+    for (int batch = 0; batch < 80; ++batch) ASSERT_TRUE(Eventually(write));
+    for (int id = 1; id <= nodes; ++id)
+      MachineOf(cluster.ConfigFlag(id)).disk.LeaveFree(0);
+    const auto is_refused = [&] {
+      return absl::StrContains(cluster.Told(1), "No space left");
+    };
+    for (int batch = 0; batch < 200 && !is_refused(); ++batch) write();
+    ASSERT_TRUE(is_refused()) << mode << " of " << nodes;
+    for (int id = 1; id <= nodes; ++id) {
+      const Endpoint http = HttpEndpoint(cluster.Told(id));
+      EXPECT_TRUE(Eventually([&] {
+        return absl::StartsWith(HttpGet(http, "/readyz"), "HTTP/1.1 200 ");
+      })) << mode
+          << " of " << nodes << cluster.Told(id);
+    }
+  }
+}
+
+// The flag says whether the disk hangs. Otherwise it is full.
+using StalledDiskTest =
+    ::testing::TestWithParam<std::tuple<ReplicationMode, bool>>;
+
+TEST_P(StalledDiskTest, TheScarceMemoryOfItsNodeCompactsNoHistory) {
+  const auto [mode, hangs] = GetParam();
+  constexpr uint64_t kMemoryMax = 64 << 20;
+  TestCluster cluster(4,
+                      absl::StrCat("segment_bytes: 65536 memory_max: ",
+                                   kMemoryMax, " http_address: '127.0.0.1:0'"),
+                      mode);
+  const int server = cluster.AwaitLeader();
+  const int stalled = server % 4 + 1;
+  const Endpoint http = HttpEndpoint(cluster.Told(server));
+  const auto put = [&] {
+    return Put(*cluster, server, "key", std::string(50'000, 'v')).ok();
+  };
+  ASSERT_TRUE(Eventually(put));
+  const std::string first_revision = RevisionAt(http);
+  const auto read_first = [&] {
+    return HttpPoster(http, "/v3/kv/range",
+                      absl::StrCat(R"({"key":"AA==","revision":")",
+                                   first_revision, "\"}"))
+        .Hear();
+  };
+  RespClient redis =
+      *RespClient::Connect(cluster->endpoint(server), kTestPatience);
+  WriteBatches(redis, "MSET", 0, 80);
+  WriteBatches(redis, "DEL", 0, 80);
+
+  host::Machine& machine = MachineOf(cluster.ConfigFlag(stalled));
+  if (hangs) {
+    machine.disk.faults().hangs_until = kNever;
+  } else {
+    cluster.FillDisk(stalled);
+  }
+  ASSERT_TRUE(Eventually([&] {
+    return put() && absl::StrContains(Status(*cluster, server),
+                                      hangs ? "with an unresponsive disk"
+                                            : "with a full disk");
+  }));
+  machine.heap_bytes += kMemoryMax;
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(cluster.Told(stalled), "of its memory_max in use");
+  }));
+  EXPECT_TRUE(Eventually(put));
+  EXPECT_THAT(cluster.Told(stalled), ::testing::Not(HasSubstr("compacting")));
+  EXPECT_THAT(read_first(), HasSubstr(R"("header")"));
+
+  // With a working disk, the same shortage does.
+  machine.disk.faults().hangs_until = Time(0);
+  cluster.MakeRoom(stalled);
+  EXPECT_TRUE(Eventually([&] {
+    return absl::StrContains(read_first(), "has been compacted");
+  })) << cluster.Told(stalled);
+}
+
+INSTANTIATE_TEST_SUITE_P(Modes, StalledDiskTest,
+                         ::testing::Combine(::testing::Values(RAFT, ORDERED),
+                                            ::testing::Bool()));
+
 // The flag says whether the store keeps an MVCC history.
 using TinyKeysTest = ::testing::TestWithParam<std::pair<ReplicationMode, bool>>;
 
@@ -274,11 +373,8 @@ TEST_P(TinyKeysTest, DeletesFreeTheDiskWheneverItWasFilled) {
     int batches = 0;
     for (; batches < filled_at; ++batches) {
       ASSERT_TRUE(Eventually([&] { return write("MSET", batches); }));
-      if (batches == 0 && has_history) {
-        HttpPoster(HttpEndpoint(cluster.Told(1)), "/v3/kv/range",
-                   R"({"key":"AA=="})")
-            .Hear();
-      }
+      if (batches == 0 && has_history)
+        RevisionAt(HttpEndpoint(cluster.Told(1)));
     }
     MachineOf(cluster.ConfigFlag(1)).disk.LeaveFree(0);
     while (write("MSET", batches++)) {
