@@ -379,17 +379,21 @@ absl::StatusOr<RecoveredState> RecoverState(const Config& config,
     if (!header.has_value()) return OfAnotherCluster(begin);
     attested = ReadState(records[place->end].payload.bytes(), config.nodes);
   }
-  while (true) {
-    Replayer replayer(config, validator, configuration);
-    if (header.has_value()) replayer.StartFrom(*header);
-    const absl::Status replayed = replayer.ReplayAll(records);
-    if (!replayed.ok()) return replayed;
-    if (!attested.has_value() || header->base == attested->place ||
-        replayer.Has(attested->place))
-      return replayer.Finish();
-    // A full disk has since freed the entries before the checkpoint.
+  std::optional<Replayer> replayer;
+  const auto replay = [&] {
+    replayer.emplace(config, validator, configuration);
+    if (header.has_value()) replayer->StartFrom(*header);
+    return replayer->ReplayAll(records);
+  };
+  absl::Status replayed = replay();
+  if (replayed.ok() && attested.has_value() &&
+      header->base != attested->place && !replayer->Has(attested->place)) {
+    // A full disk frees the entries before the checkpoint, which holds their result.
     header->base = attested->place;
+    replayed = replay();
   }
+  if (!replayed.ok()) return replayed;
+  return replayer->Finish();
 }
 
 }  // namespace distdb::ordered
