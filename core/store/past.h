@@ -43,9 +43,10 @@ class Past {
     void Fields(auto& archive) { archive(key, entry, is_in_order); }
   };
 
-  // Of the snapshot with this number. Does nothing if that has begun.
+  // Of the snapshot with this number. Does nothing if that has begun, unless it has lost its
+  // position: then it was abandoned, and needs nothing any more.
   void Begin(Seq number, std::optional<uint64_t> position) {
-    if (number == number_) return;
+    if (number == number_ && (position.has_value() || !IsNeeded())) return;
     *this = Past();
     number_ = number;
     position_ = position;

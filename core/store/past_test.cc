@@ -102,6 +102,16 @@ TEST_F(PastTest, ASnapshotBeginsAnewWhereAnEarlierOneWasGivenUp) {
   EXPECT_EQ(copy_.entries(), then.entries());
 }
 
+TEST_F(PastTest, NothingIsKeptForASnapshotThatWasGivenUp) {
+  for (int key = 0; key < 10; ++key) Put(key, "old");
+  store_.past().Begin(Seq(1), position_);
+  Put(5, "new");
+  store_.past().Begin(Seq(1), std::nullopt);
+  Put(6, "new");
+  EXPECT_TRUE(store_.past().kept().empty());
+  EXPECT_FALSE(store_.past().IsNeeded());
+}
+
 TEST_F(PastTest, WithoutAPositionEachEntryIsWhatItIsInItsTurn) {
   for (int key = 0; key < 3; ++key) Put(key, "old");
   Copy(1);
