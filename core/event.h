@@ -100,12 +100,15 @@ struct Loaded {
 // other modes, or if the disk is full, it frees at once what the last snapshot covers.
 //
 // kRoom asks for nothing, and says that the disk would now take about `room_bytes` of records.
+// kReserve says the same of a snapshot, if the disk has less than its full reserve. Otherwise
+// `room_bytes` is the maximum.
 struct LoadFailed {
   static constexpr Token kRecoveredEntry{~uint64_t{0}};
   static constexpr Token kFreeSpace{~uint64_t{1}};
   static constexpr Token kShortOfSpace{~uint64_t{2}};
   static constexpr Token kLastRoom{~uint64_t{3}};
   static constexpr Token kRoom{~uint64_t{4}};
+  static constexpr Token kReserve{~uint64_t{5}};
 
   Token token;
   std::string why;

@@ -249,6 +249,10 @@ void Replica::Step(const Event& event, Effects& effects) {
           [&](const LoadFailed& failed) {
             if (failed.token == LoadFailed::kRoom)
               return replicator.NoteDiskRoom(failed.room_bytes);
+            if (failed.token == LoadFailed::kReserve) {
+              snapshot_room_ = failed.room_bytes;
+              return;
+            }
             values_.HandleLoaded(failed.token, nullptr);
             replicator.HandleLoadFailed(failed.token, effects);
           },
@@ -303,6 +307,9 @@ void Replica::Step(const Event& event, Effects& effects) {
     reads_.Poll(effects);
     if (store_.history() != nullptr && (HasNews(effects) || tick != nullptr))
       replicator_->NoteStateBytes(StateBytes());
+    // One that does not fit would use up the reserve, and keep out the deletes that it needs.
+    replicator_->DeferSnapshots(
+        std::max(StateBytes(), store_.snapshot_bytes()) > snapshot_room_);
     // With what was delivered in this step.
     if (replicator_->WantsEntries()) SupplyEntries(effects);
   }

@@ -203,7 +203,7 @@ class Replica {
   void Fields(Archive& archive) {
     archive(clock_, evidence_, members_, list_, store_, marks_, time_, reads_,
             writes_, expiry_, expiry_voter_, *recovery_, values_, apply_,
-            ignored_);
+            ignored_, snapshot_room_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -255,6 +255,7 @@ class Replica {
 
   StateMarks marks_;    // Only with one order of all writes.
   Time next_deadline_;  // As the last step has told; at first: at once.
+  uint64_t snapshot_room_ = UINT64_MAX;  // See LoadFailed::kReserve.
   NodeSet members_;
   NodeSet ignored_;    // See SealEpoch.
   uint32_t list_ = 0;  // Of members, the last one that was noted.

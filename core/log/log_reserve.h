@@ -76,9 +76,13 @@ class LogReserve {
   }
   // Records may use all of it, until the next snapshot or until the disk has room again.
   void AllowOverdraft() { is_overdraft_allowed_ = true; }
+  void RevokeOverdraft() { is_overdraft_allowed_ = false; }
 
   uint64_t bytes() const { return bytes_; }
   bool is_borrowed() const { return is_borrowed_; }
+  bool is_full() const {
+    return !is_borrowed_ && !has_given_up_ && !is_inherited_;
+  }
 
  private:
   // Makes it as large as that, or smaller where it is larger. ResourceExhausted

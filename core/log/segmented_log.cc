@@ -225,6 +225,11 @@ uint64_t SegmentedLog::FileBytes() const {
   return kSegmentHeaderBytes + written_.position() - segments_.back().begin;
 }
 
+std::optional<uint64_t> SegmentedLog::SnapshotRoom() const {
+  if (reserve_.is_full()) return std::nullopt;
+  return reserve_.bytes() + file_size_ - std::min(file_size_, FileBytes());
+}
+
 absl::Status SegmentedLog::Write(const Room& room) {
   if (pending_.empty()) return absl::OkStatus();
   LogWriter writer = written_;

@@ -94,6 +94,7 @@ class SegmentedLog final : public ValueLog {
   // See LogReserve.
   void RefillReserve(const Room& room) { reserve_.Refill(DemandOf(room)); }
   void AllowOverdraft() { reserve_.AllowOverdraft(); }
+  void RevokeOverdraft() { reserve_.RevokeOverdraft(); }
 
   // Records with lower tokens are not needed any more. Whole segments of them
   // go with the next syncs: one or two with each, or all at once if the disk is full.
@@ -188,6 +189,8 @@ class SegmentedLog final : public ValueLog {
   uint64_t reserve_bytes() const { return reserve_.bytes(); }
   // Whether it has borrowed from the reserve, and the disk has had no room to refill it.
   bool is_on_reserve() const { return reserve_.is_borrowed(); }
+  // Unknown while the reserve is full: then the disk may have free space, too.
+  std::optional<uint64_t> SnapshotRoom() const;
   const std::string& path() const { return directory_->path(); }
   std::string PathOf(uint64_t number) const { return files_.PathOf(number); }
 

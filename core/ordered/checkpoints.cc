@@ -123,6 +123,11 @@ void Checkpoints::NoteStateBytes(size_t bytes) {
     Abort();
 }
 
+void Checkpoints::Defer(bool is_deferred) {
+  writer_.Defer(is_deferred, /*may_give_up=*/rank_ == kOptionalRank &&
+                                 !transfer_.IsWriting());
+}
+
 void Checkpoints::FreeSpace(bool is_short) {
   if (is_short) short_until_ = node_.now + CheckpointRequests::kPeriod;
   CompactLog();
@@ -355,9 +360,11 @@ void Checkpoints::Offer(NodeId peer, Effects& effects) {
   }
 }
 
+void Checkpoints::Retransmit(Effects& effects) const {
+  if (IsLogTooLarge() && IsLatestUnstable()) AskForAttestations(effects);
+}
+
 void Checkpoints::AskForAttestations(Effects& effects) const {
-  const bool needs_room = IsLogTooLarge() || node_.wal.journal().full();
-  if (!needs_room || !IsLatestUnstable()) return;
   node_.Send(node_.OtherVoters(),
              Get{.index = store_.all().back().index, .count = 0}, effects);
 }

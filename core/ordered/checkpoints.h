@@ -81,6 +81,7 @@ class Checkpoints {
   void NoteReadmission(const Entry& entry);
   // See Replicator::NoteStateBytes.
   void NoteStateBytes(size_t bytes);
+  void Defer(bool is_deferred);
   // Takes a mandatory one at the applied index.
   void TakeHere();
   // The index of the last mandatory one among the committed entries that are not applied, or 0.
@@ -119,8 +120,8 @@ class Checkpoints {
   // one: then a bit has flipped here, in memory or on the way to the disk.
   bool CompareWithPeers();
   void CompactLog();
-  // The log may be over its hard limit, or fill the disk, only because an attestation was lost.
-  void AskForAttestations(Effects& effects) const;
+  // The log may be over its hard limit only because an attestation was lost.
+  void Retransmit(Effects& effects) const;
   // Frees the records that neither recovery nor a kept checkpoint needs.
   void DiscardRecords(Effects& effects);
   void Reset();
@@ -144,6 +145,7 @@ class Checkpoints {
   void Abort();
   void FreeSpace(bool is_short);
   void ShedIfFull(Effects& effects);
+  void AskForAttestations(Effects& effects) const;
   void TakeIfAskedForLong(NodeId peer);
   void Clean() { store_.Clean(replicated_index(), node_.now, IdleTime()); }
   Index latest_index() const { return empty() ? 0 : store_.all().back().index; }

@@ -150,7 +150,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   if (now >= CatchUpAt()) CatchUp(effects);
   fetcher_.Tick(effects);
   if (now >= retransmit_at_) {
-    checkpoints_.AskForAttestations(effects);
+    checkpoints_.Retransmit(effects);
     Retransmit(node_.others(), effects);
     if (node_.configuration.IsVoter()) {
       retransmit_interval_ =

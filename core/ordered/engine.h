@@ -107,6 +107,9 @@ class Engine final : public Replicator {
   void NoteStateBytes(size_t bytes) override {
     checkpoints_.NoteStateBytes(bytes);
   }
+  void DeferSnapshots(bool is_deferred) override {
+    checkpoints_.Defer(is_deferred);
+  }
   void NoteDiskRoom(uint64_t bytes) override { node_.wal.NoteRoom(bytes); }
   size_t SnapshotBytesMax() const override {
     return node_.wal.snapshots().BytesMax();

@@ -88,6 +88,9 @@ class Engine final : public Replicator {
     return node_.wal.snapshots().IsMakingRoom();
   }
   void NoteStateBytes(size_t bytes) override;
+  void DeferSnapshots(bool is_deferred) override {
+    snapshotter_.Defer(is_deferred);
+  }
   void NoteDiskRoom(uint64_t bytes) override { node_.wal.NoteRoom(bytes); }
   size_t SnapshotBytesMax() const override {
     return node_.wal.snapshots().BytesMax();

@@ -51,6 +51,9 @@ class Snapshotter {
     if (receiver_.IsExpected() && !writer_.IsMakingRoom()) return;
     if (writer_.IsDue() && !receiver_.IsActive()) StartLocal(effects);
   }
+  void Defer(bool is_deferred) {
+    writer_.Defer(is_deferred, /*may_give_up=*/!receiver_.IsActive());
+  }
   // Takes a snapshot soon, however little the log has grown.
   void Request(Effects& effects);
   // Writes the next part of the snapshot being received.

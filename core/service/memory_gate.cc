@@ -197,9 +197,8 @@ std::optional<etcd::Request> MemoryGate::CompleteCompaction(
 std::optional<etcd::Request> MemoryGate::Relief(uint64_t used, bool may_compact,
                                                 bool has_full_peer) const {
   const KeyHistory* const history = store_->history();
-  if (history == nullptr) return std::nullopt;
-  // One stalled disk must not cost all members their history. The peers ignore this memory too.
-  if (disk_.is_stalled) used = 0;
+  // A stalled node could only forward the entry, and its shortage must not cost all their history.
+  if (history == nullptr || disk_.is_stalled) return std::nullopt;
   const MemoryOf tightest = Tightest(used);
   const std::optional<uint64_t> percent =
       ReliefPercent(/*added_memory=*/0, tightest.max);

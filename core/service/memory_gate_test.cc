@@ -195,14 +195,15 @@ TEST_F(FullStoreTest, HistoryGivesWayToDataAndKeepsItsNewerPart) {
   EXPECT_EQ(store_.history()->bytes() / (kLarge / 10), 2u);
 }
 
-TEST_F(FullStoreTest, TheMemoryOfAStalledNodeCompactsNothingButAPeersDoes) {
+TEST_F(FullStoreTest, ANodeProposesNoCompactionUntilItsDiskWorksAgain) {
   for (int i = 0; i < 5; ++i) PutTenth("k");
-  gate_.NoteDisk({.is_stalled = true}, NodeSet::FirstN(3));
-  EXPECT_FALSE(gate_.Admits(Put(1), kLarge));
-  gate_.NoteRefused(Put(1));
-  EXPECT_FALSE(gate_.Relief(kLarge).has_value());
-  gate_.Hear({NodeId(1), kLarge, kLarge}, "key");
-  EXPECT_TRUE(gate_.Relief(kLarge).has_value());
+  for (const bool is_short : {false, true}) {
+    for (const bool is_stalled : {true, false}) {
+      gate_.NoteDisk({.is_short = is_short, .is_stalled = is_stalled},
+                     NodeSet::Of(kSelf));
+      EXPECT_EQ(gate_.Relief(is_short ? 0 : kLarge).has_value(), !is_stalled);
+    }
+  }
 }
 
 TEST_F(FullStoreTest, HistoryGivesWayOnAFullDiskHoweverLargeMemoryIs) {

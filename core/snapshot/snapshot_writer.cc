@@ -52,6 +52,7 @@ void SnapshotWriter::Begin(Payload header, Effects& effects) {
   phase_ = Phase::kBegin;
   ++number_;
   own_at_ = Dot();
+  has_entries_ = false;
   next_is_doubtful_ = is_doubtful_;
   pace_.Begin();
   AppendMark(RecordKind::kSnapshotBegin, std::move(header), effects);
@@ -61,6 +62,14 @@ void SnapshotWriter::GiveUp() {
   DISTDB_CHECK(is_under_way() && !IsEnding(), "the caller asks first");
   phase_ = Phase::kIdle;
   pace_.GiveUp();
+}
+
+void SnapshotWriter::Defer(bool is_deferred, bool may_give_up) {
+  is_deferred_ = is_deferred;
+  // A snapshot may begin in the step whose writes enlarge the store.
+  if (!is_deferred || !may_give_up || !is_under_way() || has_entries_) return;
+  GiveUp();
+  Want();
 }
 
 bool SnapshotWriter::NoteDurable(const Record& record) {
@@ -83,6 +92,7 @@ bool SnapshotWriter::NoteDurable(const Record& record) {
 void SnapshotWriter::AppendEntries(Payload entries, bool last, Effects& effects,
                                    Payload end) {
   DISTDB_CHECK(WantsEntries(), "the caller asks first");
+  has_entries_ = true;
   AppendMark(RecordKind::kSnapshotEntries, std::move(entries), effects);
   if (!last) return;
   phase_ = Phase::kEnd;
@@ -96,7 +106,7 @@ void SnapshotWriter::Refuse(Token token, Time now) {
 
 absl::Status SnapshotWriter::Admission() const {
   if (journal_.full()) return journal_.Admission();
-  if (pace_.urgent()) {
+  if (IsMakingRoom()) {
     return absl::UnavailableError(
         "the disk is full: writes resume when a snapshot has freed space");
   }

@@ -12,6 +12,7 @@
 #include "core/command.h"
 #include "core/effects.h"
 #include "core/event.h"
+#include "core/journal.h"
 #include "core/log/segmented_log.h"
 #include "core/message.h"
 #include "core/modes.h"
@@ -87,6 +88,7 @@ absl::Status Driver::FinishTurn() {
   if (owed_.IsDue(now.monotonic)) Tick(now, /*ends_turn=*/true);
   ServeLoads();
   Persist();
+  ReportReserve();
   MaybeSyncMark(now.monotonic);
   if (absl::IsAborted(disk_status_)) return disk_status_;  // It answers nobody.
   AnswerAll();
@@ -126,14 +128,17 @@ uint64_t Driver::SnapshotBytes() const {
          (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
 }
 
+bool Driver::WouldBlockLog(uint64_t bytes) const {
+  // A small one must reach the disk, since its refusal makes the replica free space.
+  return bytes > Journal::kSmallBurstBytes &&
+         bytes + refused_bytes() > log_->SnapshotRoom().value_or(UINT64_MAX);
+}
+
 SegmentedLog::Room Driver::RoomForSnapshots() const {
-  const bool fits = !is_dispensable_ || !replica_->IsMakingRoom() ||
-                    is_amid_snapshot_ ||
-                    SnapshotBytes() <= log_->reserve_bytes();
   // With few values, the first refusal makes the replica write a snapshot if that frees space.
   // But in mode ordered that may first need a request through the log.
   return {.snapshot_bytes = replica_->SnapshotBytesMax(),
-          .give_up = replica_->IsMakingRoom() && fits,
+          .give_up = replica_->IsMakingRoom(),
           .may_borrow = log_->HasManyValues() || disk_full_ ||
                         replica_->config().mode == Mode::kOrdered};
 }
@@ -219,12 +224,16 @@ void Driver::NoteSnapshot() {
   for (const Record& record : effects_.persist) {
     if (record.kind == RecordKind::kSnapshotBegin) {
       snapshot_begin_ = record.token;
-      has_end_ = is_amid_snapshot_ = false;
+      has_end_ = false;
     }
     if (IsOfSnapshot(record.kind)) {
       snapshot_at_ = turn_began_->monotonic;
       has_snapshot_pending_ = true;
     }
+    // Writes must not take the room of a local snapshot. A peer's needs the overdraft itself.
+    if (record.kind == RecordKind::kSnapshotEntries &&
+        replica_->replicator().SnapshotOf().position.has_value())
+      log_->RevokeOverdraft();
     has_end_ |= record.kind == RecordKind::kSnapshotEnd;
   }
   // It is on disk when the replica says what can go.
@@ -290,14 +299,17 @@ void Driver::Persist() {
     disk_status_ = status;
     return;
   }
-  if (std::exchange(has_snapshot_pending_, false)) {
+  if (std::exchange(has_snapshot_pending_, false))
     snapshot_position_ = log_->position();
-    // The entries before its first record are applied only once that is durable.
-    is_amid_snapshot_ = snapshot_begin_ <= held_.durable() && !has_end_;
-  }
   MaybeClearDiskFull();
   stats_.commit_latency.Begin(began);
   BeginSync(log_->last(), /*mark=*/false);
+}
+
+void Driver::ReportReserve() {
+  const uint64_t room = log_->SnapshotRoom().value_or(UINT64_MAX);
+  if (HasLogOrder() && std::exchange(reported_room_, room) != room)
+    Step(LoadFailed{.token = LoadFailed::kReserve, .room_bytes = room});
 }
 
 void Driver::BeginSync(Token token, bool mark) {

@@ -133,11 +133,10 @@ class Driver {
   }
   // Of the records that wait for a full disk.
   uint64_t refused_bytes() const { return refused_bytes_.value_or(0); }
+  // Whether a large write of this size exceeds all that is left of a short reserve.
+  bool WouldBlockLog(uint64_t bytes) const;
   // What a snapshot of the store would take now.
   uint64_t SnapshotBytes() const;
-  // While the cluster can do without this node, only a snapshot that fits gets the reserve. One
-  // that runs out of room would leave none for a smaller one from the others.
-  void set_is_dispensable(bool is) { is_dispensable_ = is; }
   // The node will start over without its log, as after Effects::differs.
   void AbandonLog(const std::string& why) {
     disk_status_.Update(absl::AbortedError(why));
@@ -203,6 +202,7 @@ class Driver {
     return is_urgent_ || (MayClean() && log_->WantsCleaning());
   }
   void Persist();
+  void ReportReserve();
   // What the log keeps for them.
   SegmentedLog::Room RoomForSnapshots() const;
   // Of the records up to `token`, which are written; with `mark`, of that, too.
@@ -239,8 +239,7 @@ class Driver {
   bool disk_full_ = false;
   uint64_t unwritten_bytes_ = 0;
   std::optional<uint64_t> refused_bytes_;  // Unless the last write succeeded.
-  bool is_dispensable_ = false;
-  bool is_amid_snapshot_ = false;  // A part of the store has been written.
+  uint64_t reported_room_ = UINT64_MAX;    // See LoadFailed::kReserve.
   // The last record when Mend was called, until that has been done.
   std::optional<Token> mend_after_;
   Token snapshot_begin_;  // Of the last snapshot begun since the start;

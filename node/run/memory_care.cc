@@ -50,12 +50,14 @@ void MemoryCare::Hear(NodeId peer, const std::string& key,
                       const Vitals& vitals) {
   const bool is_stalled = vitals.disk_is_full || vitals.disk_hangs;
   stalled_ = is_stalled ? stalled_.With(peer) : stalled_.Without(peer);
-  const bool is_short =
-      (vitals.disk_is_nearly_full && driver_->log().HasManyValues()) ||
-      (vitals.disk_is_on_reserve && driver_->HasLogOrder());
-  // A stalled peer's memory holds entries that wait. Under grants the quotas bound the data.
+  const bool is_on_reserve =
+      vitals.disk_is_on_reserve && driver_->HasLogOrder();
+  const bool is_short = is_on_reserve || (vitals.disk_is_nearly_full &&
+                                          driver_->log().HasManyValues());
+  // A stalled peer's memory holds entries that wait, and one on its reserve stalls again and again.
+  // Under grants the quotas bound the data.
   const bool limits_writes =
-      !is_stalled && driver_->replica().grants() == nullptr;
+      !is_stalled && !is_on_reserve && driver_->replica().grants() == nullptr;
   gate_.Hear(
       {peer, vitals.memory_used, vitals.memory_max, is_short, limits_writes},
       key);
@@ -143,11 +145,11 @@ void MemoryCare::Turn() {
   const bool may_compact = grant == nullptr || grant->CoversAll();
   if (!may_compact && replica.EntryFormat() < kEntryFormat4) return;
   std::optional<etcd::Request> request;
+  // The peers ignore the memory of a node on its reserve, too.
+  const uint64_t counted = driver_->log().is_on_reserve() ? 0 : used();
   // What the last compaction has left may be enough, once it is freed.
-  // While a snapshot makes room it would be refused, and deletes would get ahead of its retry.
-  if (history->first() == history->FirstOf(history->compacted()) &&
-      !replica.IsMakingRoom())
-    request = gate_.Relief(used(), replica.EntryFormat() < kEntryFormat4,
+  if (history->first() == history->FirstOf(history->compacted()))
+    request = gate_.Relief(counted, replica.EntryFormat() < kEntryFormat4,
                            /*has_full_peer=*/!stalled_.empty());
   if (request.has_value()) {
     narrator_->Info(

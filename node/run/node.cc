@@ -363,7 +363,7 @@ absl::Status Node::Run() {
     if (reopening_.has_value()) {
       narrator_.Info(
           "disk",
-          "the other nodes hold less data by now, so this node drops the "
+          "to make room, this node drops the "
           "writes that its disk has refused, and restarts from its log");
       Abandon(
           absl::UnavailableError("this node's disk is full, so the write was "

@@ -1,5 +1,7 @@
 #include "node/run/request_gate.h"
 
+#include "core/service/command_bytes.h"
+
 namespace distdb {
 
 absl::Status RequestGate::CheckAny() const {
@@ -41,6 +43,11 @@ absl::Status RequestGate::CheckWrite(const Request& write, bool restores) {
   if (absl::Status room = local_.memory().Admit(write.command, restores);
       !room.ok())
     return room;
+  if (local_.driver().WouldBlockLog(BytesWritten(write.command))) {
+    return absl::UnavailableError(
+        "the disk is full, and has no room for so large a request: it was not "
+        "applied; send fewer keys at once");
+  }
   if (write.timeout > 0 ? local_.disk().is_lost() : local_.disk().hangs()) {
     ++stats_.writes_dropped;
     return absl::UnavailableError(

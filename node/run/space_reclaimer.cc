@@ -35,17 +35,6 @@ SpaceReclaimer::SpaceReclaimer(const DiskWatch* disk, Driver* driver,
                                Narrator* narrator)
     : disk_(*disk), driver_(*driver), narrator_(*narrator) {}
 
-bool SpaceReclaimer::IsDispensable() const {
-  const Replica& replica = driver_.replica();
-  const NodeSet healthy = replica.Voters().Where([&](NodeId voter) {
-    const auto found = reports_.find(voter);
-    return found != reports_.end() &&
-           due_at_ < found->second.at + kReportLifetime + kSecond;
-  });
-  return healthy.size() >=
-         RowOf(replica.config().mode).nodes_needed(replica.Voters().size());
-}
-
 void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
   if (vitals.disk_is_full) {
     full_peers_bytes_ =
@@ -57,7 +46,6 @@ void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
   } else {
     reports_[peer] = {now, AppliedIndexOf(vitals.states), *vitals.data_bytes};
   }
-  driver_.set_is_dispensable(IsDispensable());
 }
 
 uint64_t SpaceReclaimer::RoomBytes() const {
@@ -81,7 +69,6 @@ void SpaceReclaimer::Turn(Time now) {
       driver_.log().position() < position_ + driver_.log().segment_bytes())
     return;
   due_at_ = now + kSecond;
-  driver_.set_is_dispensable(IsDispensable());
   if (driver_.replica().IsApplying()) return;
   SegmentedLog& log = driver_.log();
   const uint64_t snapshot_bytes = driver_.SnapshotBytes();
@@ -108,7 +95,32 @@ void SpaceReclaimer::Turn(Time now) {
     peak_data_bytes_ =
         HasShrunk() ? DataBytes() : std::max(peak_data_bytes_, DataBytes());
   }
+  if (std::exchange(position_, log.position()) != log.position() ||
+      !driver_.disk_is_full()) {
+    stuck_seconds_ = 0;
+    blocked_since_.reset();
+    return;
+  }
+  blocked_since_ = blocked_since_.value_or(now);
+  // The refused write may be the delete or compaction without which no snapshot fits.
+  if (IsDeadlocked(now, kSecondsBeforeOverdraft) &&
+      !driver_.replica().IsMakingRoom())
+    log.AllowOverdraft();
   MakeRoomToCatchUp(now);
+}
+
+bool SpaceReclaimer::IsDeadlocked(Time now, int seconds) const {
+  const Replica& replica = driver_.replica();
+  if (!blocked_since_.has_value() ||
+      now < *blocked_since_ + seconds * kSecond || !driver_.HasLogOrder())
+    return false;
+  const ModeRow& mode = RowOf(replica.config().mode);
+  return HealthyVotersAt(AppliedIndexOf(replica.Marks()) + 1, now).size() <=
+         mode.Liars(replica.Voters().size());
+}
+
+bool SpaceReclaimer::HasSnapshotRunOut() const {
+  return driver_.replica().IsMakingRoom() && driver_.log().reserve_bytes() == 0;
 }
 
 uint64_t SpaceReclaimer::ClearlyLessThan(uint64_t bytes) const {
@@ -188,7 +200,9 @@ void SpaceReclaimer::RequestSnapshot(Time now, uint64_t snapshot_bytes) {
 
 std::optional<SpaceReclaimer::Reopening> SpaceReclaimer::WantedReopening(
     Time now, const std::optional<Reopening>& last) const {
-  if (stuck_seconds_ < kSecondsBeforeReopening) return std::nullopt;
+  if (stuck_seconds_ < kSecondsBeforeReopening &&
+      !(HasSnapshotRunOut() && IsDeadlocked(now, kSecondsBeforeReopening)))
+    return std::nullopt;
   const uint64_t applied = AppliedIndexOf(driver_.replica().Marks());
   if (last.has_value() && applied <= last->applied_index &&
       now < last->at + kReopeningPause)
@@ -212,36 +226,38 @@ std::optional<uint64_t> SpaceReclaimer::IntactDataBytes() const {
   return DataBytes();
 }
 
+NodeSet SpaceReclaimer::HealthyVotersAt(uint64_t index, Time now) const {
+  const Replica& replica = driver_.replica();
+  return replica.Voters().Where([&](NodeId voter) {
+    const auto found = reports_.find(voter);
+    return found != reports_.end() &&
+           now < found->second.at + kReportLifetime &&
+           found->second.applied_index >= index &&
+           replica.replicator().Counts(voter);
+  });
+}
+
 NodeSet SpaceReclaimer::Sources(Time now) const {
   const Replica& replica = driver_.replica();
   const SegmentedLog& log = driver_.log();
   // A snapshot that has run out of room may be of an earlier and larger state.
-  const bool has_run_out = replica.IsMakingRoom() && log.reserve_bytes() == 0 &&
-                           replica.store().history() != nullptr;
+  const bool has_run_out =
+      HasSnapshotRunOut() && replica.store().history() != nullptr;
   const uint64_t own = std::max<uint64_t>(
       DataBytes(), has_run_out ? replica.replicator().SnapshotBytesMax() : 0);
   const uint64_t room =
       std::min(own, log.bytes() + log.reserve_bytes() + RoomBytes());
   const uint64_t fitting = ClearlyLessThan(room);
   const uint64_t applied = AppliedIndexOf(replica.Marks());
-  return replica.Voters().Where([&](NodeId voter) {
-    const auto found = reports_.find(voter);
-    return found != reports_.end() &&
-           now < found->second.at + kReportLifetime &&
-           found->second.applied_index >= applied + (has_run_out ? 0 : 1) &&
-           found->second.data_bytes < fitting &&
-           replica.replicator().Counts(voter);
-  });
+  return HealthyVotersAt(applied + (has_run_out ? 0 : 1), now)
+      .Where([&](NodeId voter) {
+        return reports_.at(voter).data_bytes < fitting;
+      });
 }
 
 void SpaceReclaimer::MakeRoomToCatchUp(Time now) {
   const Replica& replica = driver_.replica();
   SegmentedLog& log = driver_.log();
-  if (std::exchange(position_, log.position()) != log.position() ||
-      !driver_.disk_is_full()) {
-    stuck_seconds_ = 0;
-    return;
-  }
   const NodeSet sources = Sources(now);
   const ModeRow& mode = RowOf(replica.config().mode);
   const bool has_quorum =

@@ -12,6 +12,9 @@
 // write. If that does not help either, and all other voters are such, it recovers as after a lost
 // disk.
 //
+// If nobody is ahead, no peer's snapshot will come. A blocked node then lends its whole reserve to
+// the refused writes. If its own snapshot has used that up, it reopens its log to drop the snapshot.
+//
 // Not thread-safe.
 
 #ifndef DISTDB_NODE_RUN_SPACE_RECLAIMER_H_
@@ -72,13 +75,17 @@ class SpaceReclaimer {
   bool HasShrunk() const;
   // Of the segments that are not retired, which a restart reads.
   uint64_t RecentBytes() const;
-  // Whether a quorum of other voters is healthy, so that this node may fall behind.
-  bool IsDispensable() const;
   bool WantsSnapshot(uint64_t snapshot_bytes) const;
   void RequestSnapshot(Time now, uint64_t snapshot_bytes);
   uint64_t DataBytes() const;
   uint64_t ClearlyLessThan(uint64_t bytes) const;
   void ShedForFullPeers();
+  // Whether the log has been blocked for so long, and no correct voter is known to be ahead.
+  bool IsDeadlocked(Time now, int seconds) const;
+  // Whether a snapshot that makes room has used up the reserve.
+  bool HasSnapshotRunOut() const;
+  // The other voters that have reports, and have applied at least that index.
+  NodeSet HealthyVotersAt(uint64_t index, Time now) const;
   // The voters from which this node could get data that fits on its disk.
   NodeSet Sources(Time now) const;
   void MakeRoomToCatchUp(Time now);
@@ -100,7 +107,9 @@ class SpaceReclaimer {
   uint64_t peak_since_shedding_ = UINT64_MAX;
   int shedding_snapshots_ = 0;  // Those that it has yet to ask for.
   uint64_t position_ = 0;       // Of the log, at the last look.
-  int stuck_seconds_ = 0;       // While there were sources.
+  std::optional<Time>
+      blocked_since_;      // The disk is full, and the log stands still.
+  int stuck_seconds_ = 0;  // While there were sources.
   // The last snapshot that it has noticed, and the size of the store then.
   std::optional<Time> snapshot_at_;
   uint64_t stored_bytes_ = 0;

@@ -160,6 +160,9 @@ void Chronicle::Describe(const Event& event, NodeId node,
     if (unread->token == LoadFailed::kRoom)
       text = absl::StrCat("has room for ", unread->room_bytes,
                           " bytes on its disk");
+    if (unread->token == LoadFailed::kReserve)
+      text = absl::StrCat("has room for a snapshot of ", unread->room_bytes,
+                          " bytes");
   } else if (const auto* up = std::get_if<PeerUp>(&event)) {
     text = absl::StrCat("has a channel to ", sim::Describe(up->peer));
   } else if (const auto* down = std::get_if<PeerDown>(&event)) {

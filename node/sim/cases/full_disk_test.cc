@@ -291,12 +291,12 @@ TEST(FullDiskTest, ANodeThatHasMadeRoomIsReadyWithoutAnotherWrite) {
   }
 }
 
-// The flag says whether the disk hangs. Otherwise it is full.
+enum class Stall { kFull, kOnReserve, kHangs };
 using StalledDiskTest =
-    ::testing::TestWithParam<std::tuple<ReplicationMode, bool>>;
+    ::testing::TestWithParam<std::tuple<ReplicationMode, Stall>>;
 
 TEST_P(StalledDiskTest, TheScarceMemoryOfItsNodeCompactsNoHistory) {
-  const auto [mode, hangs] = GetParam();
+  const auto [mode, stall] = GetParam();
   constexpr uint64_t kMemoryMax = 64 << 20;
   TestCluster cluster(4,
                       absl::StrCat("segment_bytes: 65536 memory_max: ",
@@ -322,16 +322,23 @@ TEST_P(StalledDiskTest, TheScarceMemoryOfItsNodeCompactsNoHistory) {
   WriteBatches(redis, "DEL", 0, 80);
 
   host::Machine& machine = MachineOf(cluster.ConfigFlag(stalled));
-  if (hangs) {
-    machine.disk.faults().hangs_until = kNever;
+  if (stall == Stall::kOnReserve) {
+    machine.disk.LeaveFree(0);
+    ASSERT_TRUE(Eventually([&] {
+      return absl::StrContains(
+          Put(*cluster, stalled, "key", std::string(50'000, 'v')).message(),
+          "or when keys are deleted");
+    })) << cluster.Told(stalled);
   } else {
-    cluster.FillDisk(stalled);
-  }
-  ASSERT_TRUE(Eventually([&] {
-    return put() && absl::StrContains(Status(*cluster, server),
-                                      hangs ? "with an unresponsive disk"
+    if (stall == Stall::kFull) cluster.FillDisk(stalled);
+    if (stall == Stall::kHangs) machine.disk.faults().hangs_until = kNever;
+    ASSERT_TRUE(Eventually([&] {
+      return put() && absl::StrContains(Status(*cluster, server),
+                                        stall == Stall::kHangs
+                                            ? "with an unresponsive disk"
                                             : "with a full disk");
-  }));
+    }));
+  }
   machine.heap_bytes += kMemoryMax;
   ASSERT_TRUE(Eventually([&] {
     return absl::StrContains(cluster.Told(stalled), "of its memory_max in use");
@@ -342,6 +349,7 @@ TEST_P(StalledDiskTest, TheScarceMemoryOfItsNodeCompactsNoHistory) {
 
   // With a working disk, the same shortage does.
   machine.disk.faults().hangs_until = Time(0);
+  machine.disk.LeaveFree(1 << 30);
   cluster.MakeRoom(stalled);
   EXPECT_TRUE(Eventually([&] {
     return absl::StrContains(read_first(), "has been compacted");
@@ -350,7 +358,9 @@ TEST_P(StalledDiskTest, TheScarceMemoryOfItsNodeCompactsNoHistory) {
 
 INSTANTIATE_TEST_SUITE_P(Modes, StalledDiskTest,
                          ::testing::Combine(::testing::Values(RAFT, ORDERED),
-                                            ::testing::Bool()));
+                                            ::testing::Values(Stall::kFull,
+                                                              Stall::kOnReserve,
+                                                              Stall::kHangs)));
 
 // The flag says whether the store keeps an MVCC history.
 using TinyKeysTest = ::testing::TestWithParam<std::pair<ReplicationMode, bool>>;
@@ -395,6 +405,110 @@ INSTANTIATE_TEST_SUITE_P(
     ::testing::Values(std::pair(BRACHA, false), std::pair(BROADCAST, false),
                       std::pair(RAFT, false), std::pair(RAFT, true),
                       std::pair(ORDERED, false), std::pair(ORDERED, true)));
+
+// All disks are full. If there are several nodes, one is down.
+class DeadlockTest
+    : public ::testing::TestWithParam<std::pair<ReplicationMode, int>> {
+ protected:
+  static constexpr int kKeys = 6'000;
+
+  void StartAndWriteKeys(const std::string& settings) {
+    const auto [mode, nodes] = GetParam();
+    cluster_.reset();
+    cluster_ = std::make_unique<TestCluster>(
+        nodes, "segment_bytes: 65536 http_address: '127.0.0.1:0' " + settings,
+        mode);
+    ASSERT_TRUE(Eventually([&] { return TryToWrite("MSET", 0, 1); }));
+    if (nodes > 1) cluster().Kill(nodes);
+    ASSERT_TRUE(Write("MSET", kKeys, /*batch_keys=*/100));
+  }
+  host::Disk& DiskOf(int id) {
+    return MachineOf(cluster().ConfigFlag(id)).disk;
+  }
+  void FillDisks() {
+    for (int id = 1; id <= GetParam().second; ++id) DiskOf(id).LeaveFree(0);
+  }
+  // Another program takes all that the node frees of it, except for so much.
+  void ShrinkReserve(int id, uint64_t bytes) {
+    DiskOf(id).faults().capacity =
+        DiskOf(id).UsedBytes() - cluster().ReserveBytes(id) + bytes;
+  }
+  // The keys are long, so deleting them takes as much log as writing them.
+  bool TryToWrite(const std::string& command, int first, int end,
+                  Duration patience = kTestPatience) {
+    std::vector<std::string> words{command};
+    for (int key = first; key < end; ++key) {
+      words.push_back(absl::StrCat(key, std::string(300, 'k')));
+      if (command == "MSET") words.emplace_back("v");
+    }
+    auto redis = RespClient::Connect(cluster()->endpoint(1), kTestPatience);
+    if (!redis.ok()) return false;
+    const auto reply = redis->Call(words, patience);
+    if (reply.ok()) error_ = reply->text;
+    return reply.ok() && reply->type != RespType::kError;
+  }
+  const std::string& error() const { return error_; }
+  ::testing::AssertionResult Write(const std::string& command, int keys,
+                                   int batch_keys) {
+    for (int key = 0; key < keys; key += batch_keys) {
+      if (!Eventually(
+              [&] { return TryToWrite(command, key, key + batch_keys); }))
+        return ::testing::AssertionFailure() << key << cluster().Told(1);
+    }
+    return ::testing::AssertionSuccess();
+  }
+  TestCluster& cluster() { return *cluster_; }
+
+ private:
+  std::unique_ptr<TestCluster> cluster_;
+  std::string error_;
+};
+
+// They copy their keys into the history, so no snapshot fits before the compaction.
+TEST_P(DeadlockTest, LargeDeletesAndTheirCompactionGetThrough) {
+  for (const int requests : {1, 2, 3, 6}) {
+    ASSERT_NO_FATAL_FAILURE(StartAndWriteKeys("snapshot_log_bytes: 262144"));
+    RevisionAt(HttpEndpoint(cluster().Told(1)));
+    FillDisks();
+    ASSERT_TRUE(Write("DEL", kKeys, kKeys / requests)) << requests;
+    ASSERT_TRUE(Write("MSET", kKeys / 3, 100)) << requests;
+    EXPECT_THAT(cluster().Told(1), ::testing::Not(HasSubstr("restarts")));
+  }
+}
+
+TEST_P(DeadlockTest, ADeleteThatExceedsTheReserveIsRefusedAndSmallerOnesWork) {
+  ASSERT_NO_FATAL_FAILURE(StartAndWriteKeys("snapshot_log_bytes: 16777216"));
+  for (int id = 1; id <= GetParam().second; ++id) ShrinkReserve(id, 1'500'000);
+  ASSERT_TRUE(Eventually([&] { return !TryToWrite("MSET", 0, 100); }));
+  ASSERT_TRUE(Eventually([&] { return TryToWrite("DEL", 0, 100); }));
+  EXPECT_FALSE(TryToWrite("DEL", 0, kKeys));
+  EXPECT_THAT(error(), HasSubstr("send fewer keys at once"));
+  ASSERT_TRUE(Write("DEL", kKeys / 2, 100));
+  ASSERT_TRUE(Eventually([&] { return TryToWrite("FLUSHALL", 0, 0); }));
+  EXPECT_TRUE(Write("MSET", kKeys / 10, 100));
+}
+
+TEST_P(DeadlockTest, ASnapshotThatRunsOutOfRoomGivesWayToDeletes) {
+  ASSERT_NO_FATAL_FAILURE(StartAndWriteKeys("snapshot_log_bytes: 16777216"));
+  ASSERT_TRUE(Write("MSET", kKeys, 100));
+  FillDisks();
+  while (TryToWrite("MSET", 0, 100, 50 * kMillisecond)) continue;
+  const uint64_t before = cluster().LogBytes(1);
+  ASSERT_TRUE(
+      Eventually([&] { return cluster().LogBytes(1) > before + 1'400'000; }));
+  ShrinkReserve(1, 100'000);
+  ASSERT_TRUE(Eventually([&] {
+    return absl::StrContains(cluster().Told(1), "restarts from its log");
+  })) << cluster().Told(1);
+  ASSERT_TRUE(Eventually([&] { return TryToWrite("FLUSHALL", 0, 0); }));
+  EXPECT_TRUE(Write("MSET", kKeys / 10, 100));
+}
+
+INSTANTIATE_TEST_SUITE_P(Modes, DeadlockTest,
+                         ::testing::Values(std::pair(RAFT, 1),
+                                           std::pair(RAFT, 3),
+                                           std::pair(ORDERED, 1),
+                                           std::pair(ORDERED, 4)));
 
 struct FullFollower {
   ReplicationMode mode = RAFT;
