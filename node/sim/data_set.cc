@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -14,6 +15,9 @@ namespace {
 
 constexpr char kSpareKey[] = "spare";
 constexpr size_t kGrowthBytes = 30'000;
+// About what the shortest key and value take in a snapshot.
+constexpr size_t kKeyBytesMin = 100;
+constexpr size_t kReadBatchKeys = 10'000;
 
 }  // namespace
 
@@ -38,6 +42,10 @@ void DataSet::Await(absl::string_view failure,
   host::Host::Current()->Sleep(kMicrosecond);  // A violation ends the run here.
 }
 
+size_t DataSet::BytesPerKey() const {
+  return std::max(value_bytes_, kKeyBytesMin);
+}
+
 std::string DataSet::ValueOf(absl::string_view name) const {
   std::string value = absl::StrCat("<", name, ">");
   value.resize(value_bytes_, '.');
@@ -52,7 +60,7 @@ void DataSet::Call(const RedisConnection::Words& words) {
 absl::Status DataSet::TryToGrow() {
   std::map<std::string, std::string> added;
   RedisConnection::Words words{"MSET"};
-  while (added.size() < std::max<size_t>(kGrowthBytes / value_bytes_, 1)) {
+  while (added.size() < std::max<size_t>(kGrowthBytes / BytesPerKey(), 1)) {
     const std::string key =
         absl::StrFormat("data/%05d", next_key_ + added.size());
     added[key] = ValueOf(key);
@@ -67,7 +75,7 @@ absl::Status DataSet::TryToGrow() {
 
 void DataSet::Grow(size_t bytes) {
   for (const size_t first = next_key_;
-       (next_key_ - first) * value_bytes_ < bytes;)
+       (next_key_ - first) * BytesPerKey() < bytes;)
     Await("writes keep failing", [this] { return TryToGrow(); });
 }
 
@@ -87,16 +95,33 @@ std::string DataSet::SwapOldest() {
   return old;
 }
 
-void DataSet::DeleteAllButEvery(size_t step) {
-  RedisConnection::Words words{"DEL"};
-  size_t count = 0;
+std::vector<RedisConnection::Words> DataSet::Batches(
+    const std::string& command, size_t batch_keys,
+    absl::FunctionRef<bool(const std::string&)> is_wanted) const {
+  std::vector<RedisConnection::Words> batches;
   for (const auto& [key, value] : values_) {
-    if (step == 0 || ++count % step != 0) words.push_back(key);
+    if (!is_wanted(key)) continue;
+    if (batches.empty() || batches.back().size() > batch_keys)
+      batches.push_back({command});
+    batches.back().push_back(key);
   }
-  story_.Tell("operator", absl::StrCat("deletes ", words.size() - 1, " of ",
-                                       values_.size(), " keys"));
-  Call(words);
-  for (const std::string& key : words) values_.erase(key);
+  return batches;
+}
+
+void DataSet::DeleteAllButEvery(size_t step, size_t batch_keys) {
+  const size_t keys = values_.size();
+  story_.Tell(
+      "operator",
+      absl::StrCat("deletes ", keys - (step == 0 ? 0 : keys / step), " of ",
+                   keys, " keys, up to ", batch_keys, " at once"));
+  size_t count = 0;
+  for (const RedisConnection::Words& words :
+       Batches("DEL", batch_keys, [&](const std::string& /*key*/) {
+         return step == 0 || ++count % step != 0;
+       })) {
+    Call(words);
+    for (const std::string& key : words) values_.erase(key);
+  }
 }
 
 void DataSet::Compact() {
@@ -142,14 +167,14 @@ void DataSet::Verify(const Node& node, absl::string_view damaged_key) {
     }
     return StatusOf(reply);
   };
-  RedisConnection::Words intact{"MGET"};
-  for (const auto& [key, value] : values_) {
-    if (key != damaged_key) intact.push_back(key);
-  }
   if (!damaged_key.empty())
     read({"MGET", std::string(damaged_key)}).IgnoreError();
-  Await(node.name() + " does not serve intact values",
-        [&] { return read(intact); });
+  for (const RedisConnection::Words& intact :
+       Batches("MGET", kReadBatchKeys,
+               [&](const std::string& key) { return key != damaged_key; })) {
+    Await(node.name() + " does not serve intact values",
+          [&] { return read(intact); });
+  }
 }
 
 }  // namespace distdb::node_sim

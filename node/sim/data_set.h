@@ -1,4 +1,4 @@
-// DataSet: numbered keys with long values, and the one client that writes and verifies them.
+// DataSet: numbered keys with values of one size, and the one client that writes and verifies them.
 //
 // Unless a function returns a status, it repeats each request until that succeeds. If that takes
 // too long, it reports a violation of the property and ends the run.
@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -23,6 +24,9 @@ namespace distdb::node_sim {
 
 class DataSet {
  public:
+  // So many fit in one request.
+  static constexpr size_t kBatchKeysMax = 100'000;
+
   // `plan` and `story` outlive it. It writes at `server`.
   DataSet(const Plan& plan, const Node& server, size_t value_bytes,
           Property property, Story* story);
@@ -37,7 +41,7 @@ class DataSet {
   // Replaces the oldest value by a compare-and-swap, and returns it.
   std::string SwapOldest();
   // Keeps every `step`th key, or with 0 none.
-  void DeleteAllButEvery(size_t step);
+  void DeleteAllButEvery(size_t step, size_t batch_keys = kBatchKeysMax);
   // At the current revision, so that no deleted value stays. It can be called only once.
   void Compact();
 
@@ -49,7 +53,12 @@ class DataSet {
   void Verify(const Node& node, absl::string_view damaged_key = "");
 
  private:
+  size_t BytesPerKey() const;
   std::string ValueOf(absl::string_view name) const;
+  // Requests that name the wanted keys.
+  std::vector<RedisConnection::Words> Batches(
+      const std::string& command, size_t batch_keys,
+      absl::FunctionRef<bool(const std::string&)> is_wanted) const;
   void Call(const RedisConnection::Words& words);
 
   const Plan& plan_;

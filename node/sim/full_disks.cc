@@ -3,8 +3,10 @@
 #include <cstdint>
 #include <filesystem>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/modes.h"
@@ -12,6 +14,7 @@
 #include "node/sim/connections.h"
 #include "node/sim/data_set.h"
 #include "node/sim/operator.h"
+#include "node/sim/steps.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -28,6 +31,9 @@ constexpr size_t kShortValueBytes = 380;
 bool HasShortValues(const Dice& dice) {
   return dice.For("short values").OneIn(4);
 }
+
+// With these a snapshot is larger than the log that it replaces.
+constexpr size_t kTinyValueBytes = 13;
 
 uint64_t SegmentBytesOf(const Node& node) {
   uint64_t bytes = 0;
@@ -46,6 +52,26 @@ void LeaveFree(const Node& node, uint64_t bytes, Story& story) {
                           bytes, " free"));
   disk.LeaveFree(bytes);
 }
+
+// Another program fills the disks as soon as a node begins a snapshot.
+class FillAtSnapshot : private StepObserver {
+ public:
+  explicit FillAtSnapshot(absl::FunctionRef<void()> fill) : fill_(fill) {}
+  bool has_filled() const { return has_filled_; }
+
+ private:
+  void AfterStep(const Replica& /*replica*/, const Event& /*event*/,
+                 const Effects& effects) override {
+    for (const Record& record : effects.persist) {
+      if (record.kind == RecordKind::kSnapshotBegin &&
+          !std::exchange(has_filled_, true))
+        fill_();
+    }
+  }
+
+  absl::FunctionRef<void()> fill_;
+  bool has_filled_ = false;
+};
 
 // Each renewal is a log entry, so the nodes' timers fire at different indexes.
 void StartRenewals(const Node& server, DataSet& data) {
@@ -68,9 +94,31 @@ void StartRenewals(const Node& server, DataSet& data) {
              });
 }
 
+// A load balancer sends a node no request before this.
+void AwaitReadiness(const Node& node, DataSet& data) {
+  data.Await(node.name() + " does not become ready", [&] {
+    EtcdConnection pages(node.access, Transport::kJson);
+    std::string page;
+    return pages.Get("/readyz?verbose", &page) == 200
+               ? absl::OkStatus()
+               : absl::UnavailableError(page);
+  });
+}
+
 void AwaitWriteAt(const Node& node, DataSet& data) {
+  AwaitReadiness(node, data);
   data.Await(node.name() + " refuses writes, though the data fits", [&] {
     return StatusOf(RedisConnection(node.access).Call({"SET", "note", "1"}));
+  });
+}
+
+void AwaitSegmentsBelow(uint64_t limit, const Node& node, DataSet& data) {
+  data.Await(node.name() + " frees too little space", [&] {
+    const uint64_t bytes = SegmentBytesOf(node);
+    return bytes < limit ? absl::OkStatus()
+                         : absl::ResourceExhaustedError(
+                               absl::StrCat("its segments take ", bytes,
+                                            " bytes, not less than ", limit));
   });
 }
 
@@ -91,8 +139,12 @@ void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
   RestartInTurn(cluster, dice);
   const Node& server = cluster.PickServer(dice);
   const auto long_bytes = dice.OneOf<size_t>({4'000, 10'000});
+  const bool is_tiny =
+      HasShortValues(dice) && !dice.For("tiny values").OneIn(2);
   DataSet data(plan, server,
-               HasShortValues(dice) ? kShortValueBytes : long_bytes,
+               is_tiny                ? kTinyValueBytes
+               : HasShortValues(dice) ? kShortValueBytes
+                                      : long_bytes,
                Own().space, &story);
   const auto is_running = [](const Node& node) { return node.holds == 0; };
   for (const Node* const node : cluster.Nodes()) AwaitWriteAt(*node, data);
@@ -109,25 +161,40 @@ void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
   if (!dice.OneIn(3)) StartRenewals(server, data);
   data.Grow(kDataBytes);
   const bool clients_fill = dice.OneIn(2);
-  for (const Node* const node : running)
-    LeaveFree(*node,
-              clients_fill ? 2 << 20 : dice.OneOf<uint64_t>({0, 0, 100'000}),
-              story);
-  while (clients_fill && data.TryToGrow().ok()) continue;
+  const auto fill = [&] {
+    for (const Node* const node : running)
+      LeaveFree(*node,
+                clients_fill ? 2 << 20 : dice.OneOf<uint64_t>({0, 0, 100'000}),
+                story);
+  };
+  // Tiny keys get their first snapshot at 32 MiB, which is too slow to simulate.
+  const bool fills_at_snapshot =
+      !clients_fill && !is_tiny && dice.For("at a snapshot").OneIn(2);
+  if (fills_at_snapshot) {
+    const FillAtSnapshot trigger(fill);
+    data.Await("no snapshot begins", [&] {
+      absl::Status status;
+      while (status.ok() && !trigger.has_filled()) status = data.TryToGrow();
+      return trigger.has_filled() ? absl::OkStatus() : status;
+    });
+  } else {
+    fill();
+  }
+  while ((clients_fill || fills_at_snapshot) && data.TryToGrow().ok()) continue;
   host.Sleep(dice.Within(kNoticeTime));
 
+  AwaitReadiness(server, data);
   const uint64_t before = SegmentBytesOf(server);
   // If each segment keeps some values, cleaning must copy them before it frees anything.
-  data.DeleteAllButEvery(dice.OneOf<size_t>({0, 5, 5}));
+  data.DeleteAllButEvery(
+      dice.OneOf<size_t>({0, 5, 5}),
+      dice.For("batch").OneOf<size_t>({100, DataSet::kBatchKeysMax}));
   data.Compact();
+  // Deleting a tiny key adds as much log as writing it, so the segments need not shrink until new
+  // data needs their space.
+  if (is_tiny) data.Grow(kDataBytes / 3);
   for (const Node* const node : running) {
-    data.Await(node->name() + " frees too little space", [&] {
-      const uint64_t bytes = SegmentBytesOf(*node);
-      return bytes < before * 2 / 3
-                 ? absl::OkStatus()
-                 : absl::ResourceExhaustedError(absl::StrCat(
-                       "its segments take ", bytes, " bytes of ", before));
-    });
+    if (!is_tiny) AwaitSegmentsBelow(before * 2 / 3, *node, data);
     AwaitWriteAt(*node, data);
   }
   data.Grow(50'000);

@@ -91,6 +91,9 @@ class World {
     story_.Tell(process.name, absl::StrReplaceAll(line, {{dir_ + "/", ""},
                                                          {program_, "distdb"}})
                                   .substr(0, kLineBytesMax));
+    if (absl::StartsWith(line, "serving clients on")) {
+      for (WriteAhead& each : write_ahead_) each.NoteOpened(process);
+    }
     // A restart would hide that it has stopped serving for good.
     if (!absl::StrContains(line, "has withdrawn from the cluster, and")) return;
     const Node* const node = cluster_.Find(process);

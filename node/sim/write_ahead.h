@@ -33,6 +33,13 @@ class WriteAhead : private StepObserver {
   WriteAhead(const Cluster& cluster, Story* story)
       : cluster_(cluster), story_(*story) {}
 
+  // A process may reopen its log, which drops what its last replica has left unwritten.
+  void NoteOpened(const host::Process& process) {
+    std::erase_if(logs_, [&](const auto& each) {
+      return each.first.first == process.id;
+    });
+  }
+
  private:
   using MessageKey =
       std::tuple<MessageKind, InstanceId, decltype(Digest::bytes)>;
