@@ -67,7 +67,7 @@ READERS = {
 # include. What a release has published stays, so this interface must not grow by accident.
 PUBLIC_HEADERS = '.ci/public_headers.txt'
 # The virtual functions of Replicator and of its base, Streams, without the destructor.
-VIRTUAL_FUNCTIONS = {'core/replicator.h': 45, 'core/streams.h': 29}
+VIRTUAL_FUNCTIONS = {'core/replicator.h': 46, 'core/streams.h': 29}
 
 # The size to stay under, and the one at which the test fails.
 SIZE_WANTED = {'header': 200, 'source': 400, 'function': 70}

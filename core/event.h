@@ -100,8 +100,8 @@ struct Loaded {
 // other modes, or if the disk is full, it frees at once what the last snapshot covers.
 //
 // kRoom asks for nothing, and says that the disk would now take about `room_bytes` of records.
-// kReserve says the same of a snapshot, if the disk has less than its full reserve. Otherwise
-// `room_bytes` is the maximum.
+// kReserve says how large a snapshot would fit, if the disk has less than its full reserve. Then
+// the replica defers a larger one. With a full reserve, `room_bytes` is UINT64_MAX.
 struct LoadFailed {
   static constexpr Token kRecoveredEntry{~uint64_t{0}};
   static constexpr Token kFreeSpace{~uint64_t{1}};

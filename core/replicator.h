@@ -115,7 +115,7 @@ class Replicator : public Streams {
   virtual size_t SnapshotBytesMax() const { return 0; }
   // The store has an MVCC history, and a snapshot of it would take at most so much.
   virtual void NoteStateBytes(size_t /*bytes*/) {}
-  // While it is set, the replica takes no snapshot of its own accord, and so takes writes again.
+  // While it is set, the mode begins no optional snapshot, and holds back no write for one.
   virtual void DeferSnapshots(bool /*is_deferred*/) {}
   // The disk would now take about so much more. A driver need not report this.
   virtual void NoteDiskRoom(uint64_t /*bytes*/) {}

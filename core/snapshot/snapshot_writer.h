@@ -70,7 +70,7 @@ class SnapshotWriter {
   void NoteState(size_t bytes, bool member_lags, bool is_index) {
     pace_.NoteState(bytes, member_lags, is_index);
   }
-  // See Replicator::DeferSnapshots. With `may_give_up`, one that has no entries yet begins again later.
+  // See Replicator::DeferSnapshots. With `may_give_up`, one without entries so far is abandoned.
   void Defer(bool is_deferred, bool may_give_up);
   bool IsWorthwhile() const { return pace_.is_worthwhile(); }
   // After so much log one is due.

@@ -363,8 +363,8 @@ absl::Status Node::Run() {
     if (reopening_.has_value()) {
       narrator_.Info(
           "disk",
-          "to make room, this node drops the "
-          "writes that its disk has refused, and restarts from its log");
+          "to make room, this node drops the writes that its disk has refused, "
+          "and restarts from its log");
       Abandon(
           absl::UnavailableError("this node's disk is full, so the write was "
                                  "not applied; use another node"));

@@ -13,7 +13,7 @@
 // disk.
 //
 // If nobody is ahead, no peer's snapshot will come. A blocked node then lends its whole reserve to
-// the refused writes. If its own snapshot has used that up, it reopens its log to drop the snapshot.
+// the refused writes. If its own snapshot has used that up, it reopens its log, which drops that.
 //
 // Not thread-safe.
 
@@ -107,9 +107,9 @@ class SpaceReclaimer {
   uint64_t peak_since_shedding_ = UINT64_MAX;
   int shedding_snapshots_ = 0;  // Those that it has yet to ask for.
   uint64_t position_ = 0;       // Of the log, at the last look.
-  std::optional<Time>
-      blocked_since_;      // The disk is full, and the log stands still.
-  int stuck_seconds_ = 0;  // While there were sources.
+  int stuck_seconds_ = 0;       // While there were sources.
+  // Since when the disk is full and the log stands still.
+  std::optional<Time> blocked_since_;
   // The last snapshot that it has noticed, and the size of the store then.
   std::optional<Time> snapshot_at_;
   uint64_t stored_bytes_ = 0;
