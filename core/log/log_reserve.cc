@@ -16,6 +16,11 @@ uint64_t OverdraftBytes(const LogReserve::Demand& demand, uint64_t segment) {
   return demand.room.snapshot_bytes / 4 / segment * segment;
 }
 
+// A segment has a header and a partly used block, and other records stand between a snapshot's.
+uint64_t UsableBytes(uint64_t segment) {
+  return segment - std::min<uint64_t>(segment / 12, 256 * 1024);
+}
+
 }  // namespace
 
 absl::Status LogReserve::Open() {
@@ -62,10 +67,12 @@ absl::Status LogReserve::MakeRoomFor(absl::FunctionRef<absl::Status()> write) {
 
 uint64_t LogReserve::BytesForSnapshot(const Room& room) const {
   if (room.snapshot_bytes == 0) return 0;
-  // Each segment has a header and a partly used block, and other records stand between its own.
-  const uint64_t usable =
-      segment_bytes_ - std::min<uint64_t>(segment_bytes_ / 12, 256 * 1024);
-  return (room.snapshot_bytes / usable + 3) * segment_bytes_;
+  return (room.snapshot_bytes / UsableBytes(segment_bytes_) + 3) *
+         segment_bytes_;
+}
+
+uint64_t LogReserve::FittingSnapshotBytes() const {
+  return bytes_ / segment_bytes_ * UsableBytes(segment_bytes_);
 }
 
 uint64_t LogReserve::FullBytes(const Demand& demand) const {

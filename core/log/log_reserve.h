@@ -79,6 +79,7 @@ class LogReserve {
   void RevokeOverdraft() { is_overdraft_allowed_ = false; }
 
   uint64_t bytes() const { return bytes_; }
+  uint64_t FittingSnapshotBytes() const;
   bool is_borrowed() const { return is_borrowed_; }
   bool is_full() const {
     return !is_borrowed_ && !has_given_up_ && !is_inherited_;

@@ -227,7 +227,8 @@ uint64_t SegmentedLog::FileBytes() const {
 
 std::optional<uint64_t> SegmentedLog::SnapshotRoom() const {
   if (reserve_.is_full()) return std::nullopt;
-  return reserve_.bytes() + file_size_ - std::min(file_size_, FileBytes());
+  return reserve_.FittingSnapshotBytes() + file_size_ -
+         std::min(file_size_, FileBytes());
 }
 
 absl::Status SegmentedLog::Write(const Room& room) {
