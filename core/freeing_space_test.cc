@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 #include "core/testing/cluster.h"
@@ -29,6 +31,14 @@ class FreeingSpaceTest : public ::testing::TestWithParam<Mode> {
   void Ask(int node, Token token) {
     cluster_.Step(node, LoadFailed{token, "test"});
     cluster_.Run(kSecond);
+  }
+  void ReportReserve(int node, uint64_t bytes) {
+    cluster_.Step(
+        node, LoadFailed{.token = LoadFailed::kReserve, .room_bytes = bytes});
+  }
+  bool HasCompleteSnapshot(int node) const {
+    return std::ranges::count(cluster_.disk(node), RecordKind::kSnapshotEnd,
+                              &Record::kind) > 0;
   }
   size_t DiskBytes(int node) const {
     size_t bytes = 0;
@@ -149,6 +159,55 @@ TEST_P(FreeingSpaceTest, AFullFollowerQueuesLittleForItsDisk) {
   EXPECT_EQ(cluster_.Get(kDown, "k"), "last");
 }
 
+TEST_P(FreeingSpaceTest, ASnapshotThatExceedsTheReserveWaitsUntilItFits) {
+  Put(std::string(300, 'v'));
+  ReportReserve(0, 200);
+  Ask(0, LoadFailed::kShortOfSpace);
+  EXPECT_FALSE(HasCompleteSnapshot(0));
+  Put("small");
+  cluster_.Run(kSecond);
+  EXPECT_TRUE(HasCompleteSnapshot(0));
+}
+
+using FreeingRaftLogTest = FreeingSpaceTest;
+
+TEST_P(FreeingRaftLogTest, AnAbandonedSnapshotPinsNothingThatTheLastOneCovers) {
+  Ask(0, LoadFailed::kFreeSpace);
+  Put("later");
+  cluster_.Step(0, LoadFailed{LoadFailed::kFreeSpace, "test"});
+  ASSERT_EQ(Snapshots(0), 2u);
+  ReportReserve(0, 0);
+  cluster_.Run(kSecond);
+  ASSERT_GT(DiskBytes(0), 200'000u);
+  Ask(0, LoadFailed::kLastRoom);
+  EXPECT_LT(DiskBytes(0), 10'000u);
+  for (int node = 0; node < kDown; ++node) cluster_.Crash(node);
+  for (int node = 0; node < kDown; ++node) cluster_.Restart(node);
+  cluster_.Run(15 * kSecond);
+  EXPECT_EQ(cluster_.Get(0, "k"), "later");
+}
+
+TEST_P(FreeingRaftLogTest, AFullLeaderFreesTheOlderSnapshotThatItIsSending) {
+  const auto leader = static_cast<int>(
+      cluster_.replica(0).replicator().Leads()->leader->value());
+  Ask(leader, LoadFailed::kShortOfSpace);
+  cluster_.FillDisk(kDown);
+  cluster_.Restart(kDown);
+  for (int i = 0; i < 20; ++i) Put(std::string(10'000, 'v'));
+  Put("later");
+  Ask(leader, LoadFailed::kFreeSpace);
+  ASSERT_GT(DiskBytes(leader), 200'000u);
+  cluster_.FillDisk(leader);
+  cluster_.Call(leader, Write{{{MutationKind::kPut, "other", "v"}}},
+                kMillisecond);
+  cluster_.Run(10 * kMillisecond);
+  cluster_.Step(leader, LoadFailed{LoadFailed::kLastRoom, "test"});
+  EXPECT_LT(DiskBytes(leader), 10'000u);
+  for (const int node : {leader, kDown}) cluster_.EmptyDisk(node);
+  cluster_.Run(15 * kSecond);
+  EXPECT_EQ(cluster_.Get(kDown, "k"), "later");
+}
+
 using FreeingCheckpointsTest = FreeingSpaceTest;
 
 TEST_P(FreeingCheckpointsTest, OneThatAPeerRequestsFreesTheLogOfAShortNode) {
@@ -221,6 +280,8 @@ TEST_P(FreeingSpaceTest, AFullFollowerPinsNothingAtNodesThatAreShort) {
 
 INSTANTIATE_TEST_SUITE_P(Modes, FreeingSpaceTest,
                          ::testing::Values(Mode::kRaft, Mode::kOrdered));
+INSTANTIATE_TEST_SUITE_P(Raft, FreeingRaftLogTest,
+                         ::testing::Values(Mode::kRaft));
 INSTANTIATE_TEST_SUITE_P(Ordered, FreeingCheckpointsTest,
                          ::testing::Values(Mode::kOrdered));
 

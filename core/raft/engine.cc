@@ -113,6 +113,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
     receiver_.Abort();
     snapshotter_.MaybeStart(effects);
   }
+  snapshotter_.Tick(effects);
   if (receiver_.PollValues()) {
     snapshotter_.WriteReceived(effects);
     snapshotter_.MaybeStart(effects);
@@ -334,9 +335,12 @@ void Engine::CompactRecovered(Effects& effects) {
 // That log was kept for lagging members, or a crash right after the snapshot's end has left it.
 void Engine::DiscardCovered(Effects& effects) {
   const Index covered = snapshotter_.latest().index;
-  if (covered == 0 || snapshotter_.HasBegunAnother() ||
-      sender_.snapshot() != nullptr)
-    return;
+  if (covered == 0 || node_.wal.snapshots().is_under_way()) return;
+  if (const StoredSnapshot* const sent = sender_.snapshot();
+      sent != nullptr && sent->number != snapshotter_.latest().number) {
+    if (!node_.wal.journal().full()) return;
+    sender_.Cancel();  // The follower gets the latest one instead.
+  }
   if (covered > node_.log.entries().base()) node_.log.Compact(covered);
   effects.discard_before = snapshotter_.FirstNeededRecord();
   effects.snapshots_before = snapshotter_.FirstNeededRun();
@@ -501,7 +505,8 @@ void Engine::InstallSnapshot(Effects& effects) {
 // --- Queries ---
 
 Time Engine::NextDeadline() const {
-  if (node_.wal.values().HasOutcome()) return node_.now;
+  if (node_.wal.values().HasOutcome() || snapshotter_.must_resume())
+    return node_.now;
   Time next =
       std::min({node_.wal.journal().NextDeadline(), proposer_.NextDeadline(),
                 receiver_.AbortAt(), reads_.NextDeadline()});

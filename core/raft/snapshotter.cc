@@ -28,7 +28,8 @@ void Snapshotter::Restore(StoredSnapshot latest,
 
 Token Snapshotter::FirstNeededRecord() const {
   const Log& log = node_.log.entries();
-  const Token needed = std::min(writer_.begin(), compactor_.pinned());
+  const Token needed =
+      std::min(writer_.begin(), latest_pinned_.value_or(compactor_.pinned()));
   if (log.base() >= log.durable()) return needed;
   return std::min(needed, log.RecordOf(log.base() + 1));
 }
@@ -64,6 +65,7 @@ void Snapshotter::Start(SnapshotMetadata metadata, Effects& effects) {
   // Recovery needs the entries that the snapshot does not cover.
   const Log& log = node_.log.entries();
   const Index applied = node_.log.applied_index();
+  if (!latest_pinned_.has_value()) latest_pinned_ = compactor_.pinned();
   compactor_.BeginSnapshot(node_.wal.journal().FirstPending());
   if (applied < log.durable()) compactor_.Pin(log.RecordOf(applied + 1));
   writer_.Begin(Payload(WriteSnapshotHeader({metadata, node_.hard.Ballot()},
@@ -95,6 +97,7 @@ bool Snapshotter::NoteDurable(const Record& record) {
   if (record.instance.seq == writing_.number) {
     if (record.kind == RecordKind::kSnapshotEnd) {
       latest_ = std::exchange(writing_, {});
+      latest_pinned_.reset();
     } else {
       writing_.records.push_back(record.token);
     }

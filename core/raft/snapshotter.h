@@ -9,6 +9,8 @@
 #define DISTDB_CORE_RAFT_SNAPSHOTTER_H_
 
 #include <cstddef>
+#include <optional>
+#include <utility>
 
 #include "absl/types/span.h"
 #include "core/effects.h"
@@ -36,8 +38,7 @@ class Snapshotter {
 
   // The last complete snapshot. It has no records if it cannot be sent.
   const StoredSnapshot& latest() const { return latest_; }
-  bool HasBegunAnother() const { return writing_.number != Seq(0); }
-  // Unless another has begun, neither recovery nor the entries in memory need an earlier record.
+  // Neither recovery nor the entries in memory need an earlier record.
   Token FirstNeededRecord() const;
   Token FirstNeededRun() const { return writer_.begin(); }
   // Replica supplies the store's entries by these; see replicator.h.
@@ -52,7 +53,13 @@ class Snapshotter {
     if (writer_.IsDue() && !receiver_.IsActive()) StartLocal(effects);
   }
   void Defer(bool is_deferred) {
+    must_resume_ |= writer_.is_deferred() && !is_deferred;
     writer_.Defer(is_deferred, /*may_give_up=*/!receiver_.IsActive());
+  }
+  // After a deferral, Tick is due at once: an urgent snapshot holds back the writes that start one.
+  bool must_resume() const { return must_resume_; }
+  void Tick(Effects& effects) {
+    if (std::exchange(must_resume_, false)) MaybeStart(effects);
   }
   // Takes a snapshot soon, however little the log has grown.
   void Request(Effects& effects);
@@ -64,7 +71,9 @@ class Snapshotter {
     if (latest_.number == number) latest_.records.clear();
   }
 
-  void Fields(auto& archive) { archive(latest_, writing_, parts_written_); }
+  void Fields(auto& archive) {
+    archive(latest_, writing_, parts_written_, latest_pinned_, must_resume_);
+  }
 
  private:
   void StartLocal(Effects& effects);
@@ -77,6 +86,9 @@ class Snapshotter {
   StoredSnapshot latest_;
   StoredSnapshot writing_;
   size_t parts_written_ = 0;
+  // What the latest snapshot has pinned, while the compactor holds the pin of a later one.
+  std::optional<Token> latest_pinned_;
+  bool must_resume_ = false;
 };
 
 }  // namespace distdb::raft

@@ -72,6 +72,7 @@ class SnapshotWriter {
   }
   // See Replicator::DeferSnapshots. With `may_give_up`, one without entries so far is abandoned.
   void Defer(bool is_deferred, bool may_give_up);
+  bool is_deferred() const { return is_deferred_; }
   bool IsWorthwhile() const { return pace_.is_worthwhile(); }
   // After so much log one is due.
   size_t LogBytes() const { return pace_.due_bytes(); }
