@@ -221,8 +221,15 @@ TEST(FullDiskTest, ItMayLosePowerDuringEverySnapshotThatUsesTheReserve) {
         Eventually([&] { return Contents(*cluster, 1).size() == 4000; }));
     ASSERT_TRUE(Eventually([&] { return write("DEL", 40); }))
         << cluster.Told(1);
-    EXPECT_TRUE(Eventually([&] { return write("MSET", 40); }))
-        << cluster.Told(1);
+    // The disk has no room for a log of all the data, so a snapshot may refuse some batch.
+    RespClient redis =
+        *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+    for (int batch = 0; batch < 40; ++batch) {
+      ASSERT_TRUE(Eventually([&] {
+        const auto reply = redis.Call(BatchOf("MSET", batch), kTestPatience);
+        return reply.ok() && reply->type != RespType::kError;
+      })) << cluster.Told(1);
+    }
   }
 }
 
