@@ -303,7 +303,8 @@ using StalledDiskTest =
     ::testing::TestWithParam<std::tuple<ReplicationMode, Stall>>;
 
 TEST_P(StalledDiskTest, TheScarceMemoryOfItsNodeCompactsNoHistory) {
-  const auto [mode, stall] = GetParam();
+  const ReplicationMode mode = std::get<ReplicationMode>(GetParam());
+  const Stall stall = std::get<Stall>(GetParam());
   constexpr uint64_t kMemoryMax = 64 << 20;
   TestCluster cluster(4,
                       absl::StrCat("segment_bytes: 65536 memory_max: ",
