@@ -54,6 +54,13 @@ absl::Status LogReserve::Keep(uint64_t bytes) {
   return cut.ok() ? status : cut;
 }
 
+bool LogReserve::Approach(uint64_t bytes) {
+  while (bytes_ != bytes) {
+    if (!Keep(std::min(bytes, bytes_ + segment_bytes_)).ok()) return false;
+  }
+  return true;
+}
+
 absl::Status LogReserve::MakeRoomFor(absl::FunctionRef<absl::Status()> write) {
   absl::Status status = write();
   while (absl::IsResourceExhausted(status) && bytes_ > 0) {
@@ -105,7 +112,9 @@ absl::Status LogReserve::Lend(const Demand& demand, uint64_t file_bytes,
   const uint64_t before = bytes_;
   const uint64_t full = FullBytes(demand);
   const uint64_t least = MayOverdraw(demand) ? 0 : LeastBytes(demand);
-  for (uint64_t kept = full;; kept -= segment_bytes_) {
+  if (!Keep(full).ok()) Approach(full);
+  for (uint64_t kept = std::max(least, bytes_ - bytes_ % segment_bytes_);;
+       kept -= segment_bytes_) {
     absl::Status status = Keep(kept);
     if (status.ok()) status = create();
     if (status.ok()) {
@@ -141,10 +150,7 @@ void LogReserve::Refill(const Demand& demand) {
   // What an earlier process has borrowed is still owed, or each restart would lend more.
   is_borrowed_ |= std::exchange(is_inherited_, false);
   if (!is_borrowed_ && !has_given_up_) return;
-  const uint64_t full = FullBytes(demand);
-  while (bytes_ != full) {
-    if (!Keep(std::min(full, bytes_ + segment_bytes_)).ok()) return;
-  }
+  if (!Approach(FullBytes(demand))) return;
   is_borrowed_ = has_given_up_ = is_overdraft_allowed_ = false;
   overdrawn_bytes_ = 0;
 }

@@ -89,6 +89,8 @@ class LogReserve {
   // Makes it as large as that, or smaller where it is larger. ResourceExhausted
   // when there is no room: then it is as it was.
   absl::Status Keep(uint64_t bytes);
+  // The same a segment at a time, so it keeps what it gets. False: that is less than `bytes`.
+  bool Approach(uint64_t bytes);
   uint64_t BytesForSnapshot(const Room& room) const;
   // The same with the segments that are only there to be borrowed.
   uint64_t FullBytes(const Demand& demand) const;

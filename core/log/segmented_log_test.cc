@@ -497,6 +497,28 @@ TEST_F(SegmentedLogTest, ASnapshotFitsItsReserveWhateverTheSizeOfItsRecords) {
   }
 }
 
+TEST_F(SegmentedLogTest, ASnapshotOfTheReportedRoomFitsAShortReserve) {
+  for (uint64_t size = 900; size < 2 * kSegmentBytes; size += 300) {
+    Folder disk;
+    const SegmentedLog::Opened opened =
+        *SegmentedLog::Open(disk.NewDirectory(), kIdentity, kSegmentBytes);
+    SegmentedLog& log = *opened.log;
+    const auto write = [&](uint64_t bytes, const SegmentedLog::Room& room) {
+      log.Add(RecordOf(log.last().value() + 1, std::string(bytes, 'x')));
+      return log.Write(room).ok() && Sync(log).ok();
+    };
+    ASSERT_TRUE(write(3000, {100 * kSegmentBytes}) &&
+                write(3000, {100 * kSegmentBytes}));
+    disk.SetCapacity(disk.used());
+    ASSERT_TRUE(write(10, {200 * kSegmentBytes}));
+    const uint64_t room = log.SnapshotRoom().value();
+    ASSERT_GT(room, 100 * kSegmentBytes);
+    const uint64_t framed = size + 64;  // As SnapshotPace counts it.
+    for (uint64_t bytes = framed; bytes <= room; bytes += framed)
+      ASSERT_TRUE(write(size, {room, /*give_up=*/true})) << size;
+  }
+}
+
 TEST_F(SegmentedLogTest, TheReserveGrowsWithTheSnapshotWithinASegment) {
   const SegmentedLog::Opened opened = Open();
   SegmentedLog& log = *opened.log;
