@@ -245,6 +245,41 @@ TEST_P(FreeingCheckpointsTest, AFullDiskFreesWhatAnEarlierOneHasKept) {
   EXPECT_EQ(cluster_.Get(kDown, "k"), "kept");
 }
 
+TEST_P(FreeingCheckpointsTest, UnequalOnesFreeTheLogOnlyIfNoFurtherOneFits) {
+  for (int node = 0; node < kDown; ++node) {
+    Put(std::to_string(node));
+    Ask(node, Token(0));
+    Ask(node, LoadFailed::kLastRoom);
+    ASSERT_GT(DiskBytes(node), 200'000u) << node;
+    ReportReserve(node, 0);
+    Ask(node, LoadFailed::kLastRoom);
+    EXPECT_LT(DiskBytes(node), 10'000u) << node;
+    ReportReserve(node, UINT64_MAX);
+    cluster_.Crash(node);
+    cluster_.Restart(node);
+    cluster_.Run(15 * kSecond);
+  }
+  // No checkpoint is shared, and these writes never pause.
+  Put("kept");
+  cluster_.Restart(kDown);
+  const Time deadline = cluster_.now() + 60 * kSecond;
+  while (cluster_.Get(kDown, "k") != "kept") {
+    ASSERT_LT(cluster_.now(), deadline);
+    cluster_.Call(0, Write{{{MutationKind::kPut, "other", "v"}}});
+  }
+}
+
+TEST_P(FreeingCheckpointsTest, AnUnstableOneFreesNothingThatAQuorumLacks) {
+  cluster_.DropWhere([](const testing::InFlight& sent) {
+    return sent.to == 2 && sent.message.kind == MessageKind::kAccept;
+  });
+  Put("not committed at node 2");
+  Ask(0, Token(0));
+  ReportReserve(0, 0);
+  Ask(0, LoadFailed::kLastRoom);
+  EXPECT_GT(DiskBytes(0), 200'000u);
+}
+
 TEST_P(FreeingCheckpointsTest, AFollowerThatWasFullCatchesUpInGrowingSteps) {
   cluster_.Restart(kDown);
   cluster_.Run(15 * kSecond);

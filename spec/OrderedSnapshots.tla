@@ -122,6 +122,14 @@ Cut(p) ==
         /\ node' = [node EXCEPT ![p].base = Max(floor, covered)]
         /\ UNCHANGED <<vouched, decided>>
 
+\* Its disk has no room for another snapshot, and it keeps only the last one, stable or not.
+Shed(p) ==
+    \E i \in node[p].shelf :
+        /\ \A j \in node[p].shelf : j <= i
+        /\ f + Cardinality({q \in Nodes : node[q].applied >= i}) > 2 * f
+        /\ node' = [node EXCEPT ![p].shelf = {i}, ![p].base = Max(@, i)]
+        /\ UNCHANGED <<vouched, decided>>
+
 LoseState(p) ==
     /\ \E i \in node[p].shelf :
            Vouchers(p, i, ~node[p].isTrue) >= IF Wrong = "f contradict" THEN f ELSE f + 1
@@ -147,6 +155,8 @@ Next ==
 
 Spec == Init /\ [][Next]_vars
 
+SpecWithFullDisks == Init /\ [][Next \/ \E p \in Nodes : Shed(p)]_vars
+
 ---------------------------------------------------------------------------
 (* Properties.                                                           *)
 
@@ -164,7 +174,7 @@ CanCatchUp == \A p \in Nodes : node[p].applied < decided => IsHelped(p)
 CatchUpAtRest ==
     (\A p \in Nodes : ~IsHelped(p)) => \A p \in Nodes : node[p].applied = decided
 
-\* A full shelf can break that. So nodes that are asked for long write a snapshot where they are.
+\* A full shelf or disk can break that. So nodes that are asked for long write a snapshot where they are.
 CatchUpByAsking ==
     LET AreAt(i) == Cardinality({q \in Nodes : node[q].applied = i}) > f
     IN  (\A p \in Nodes : ~IsHelped(p) /\ ~\E i \in node[p].applied+1..Last : AreAt(i))

@@ -128,26 +128,39 @@ void Checkpoints::Defer(bool is_deferred) {
                                  !transfer_.IsWriting());
 }
 
+bool Checkpoints::MayRequest() const {
+  // A full disk takes no request, and a node whose disk is full may be the one that lags.
+  return node_.HasProtocol2() && node_.configuration.IsVoter() &&
+         node_.CanVote() && !node_.wal.journal().full();
+}
+
 void Checkpoints::FreeSpace(bool is_short) {
   if (is_short) short_until_ = node_.now + CheckpointRequests::kPeriod;
   CompactLog();
   const bool member_lags =
       (node_.others() & node_.peers.up()) != node_.others() ||
       replicated_index() < latest_index();
-  // A full disk takes no request, and a node whose disk is full may be the one that lags.
-  if (member_lags && node_.HasProtocol2() && node_.configuration.IsVoter() &&
-      node_.CanVote() && !node_.wal.journal().full())
-    return requests_.Want();
+  if (member_lags && MayRequest()) return requests_.Want();
   writer_.WantSpace();
 }
 
 // The latest checkpoint may have begun before the disk filled, and have used up the reserve.
 void Checkpoints::ShedIfFull(Effects& effects) {
-  if (!node_.wal.journal().full() || shed_index_ >= latest_index()) return;
-  if (IsLatestUnstable()) return AskForAttestations(effects);
-  shed_index_ = latest_index();
+  const Index latest = latest_index();
+  if ((!node_.wal.journal().full() && !writer_.is_deferred()) ||
+      std::min(shed_index_, CoveredIndex()) >= latest)
+    return;
+  // No further checkpoint fits, so if the others have taken theirs elsewhere, none becomes stable.
+  const NodeSet committed = node_.quorums().voters.Where([&](NodeId voter) {
+    return voter == node_.self() || node_.peers.CommitIndexOf(voter) >= latest;
+  });
+  if (writer_.is_deferred() && committed.size() > 2 * node_.quorums().faults)
+    forced_index_ = latest;
+  if (CoveredIndex() < latest) return AskForAttestations(effects);
+  shed_index_ = latest;
   pinned_ = pinned_if_shed_;
   discarded_ = {};
+  Clean();
   CompactLog();
 }
 
@@ -339,6 +352,10 @@ void Checkpoints::TakeIfAskedForLong(NodeId peer) {
   // The disk may have been full at the last reconfiguration.
   if (has_waited || latest < node_.configuration.first_view().place.index) {
     requested_since_ = now;
+    // While entries are applied, local checkpoints would not match.
+    if (has_waited && now < applied_at_ + node_.config.resend_interval_max &&
+        MayRequest())
+      return requests_.Want();
     if (!is_due_ && !writer_.is_under_way()) writer_.Want();
   }
 }
@@ -453,7 +470,7 @@ void Checkpoints::CompactLog() {
   }
   if (store_.stable() > entries.base() && PinsTooMuch())
     log_.Compact(std::min(store_.stable(), applied));
-  if (const Index shed = std::min({shed_index_, store_.stable(), applied});
+  if (const Index shed = std::min({shed_index_, CoveredIndex(), applied});
       shed > entries.base())
     log_.Compact(shed);
   log_.CompactDigests();
@@ -482,7 +499,7 @@ void Checkpoints::Reset() {
   transfer_.Cancel();
   is_due_ = false;
   writing_ = {};
-  shed_index_ = 0;
+  shed_index_ = forced_index_ = 0;
   store_ = CheckpointStore();
 }
 

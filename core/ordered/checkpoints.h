@@ -16,6 +16,8 @@
 // They broadcast the digest of the state (VOUCH). As in PBFT, a checkpoint is
 // *stable* once 2f + 1 nodes attest it. Then f + 1 correct nodes can send it, so
 // the entries before it may be compacted although some member still lacks them.
+// A node without room for another checkpoint needs only 2f + 1 voters that have committed its
+// latest one's entries: f + 1 correct ones can then take a common checkpoint later.
 //
 // The comparison also detects a local state that is corrupted.
 //
@@ -25,6 +27,7 @@
 #ifndef DISTDB_CORE_ORDERED_CHECKPOINTS_H_
 #define DISTDB_CORE_ORDERED_CHECKPOINTS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -131,7 +134,7 @@ class Checkpoints {
             pieces_written_, requested_since_, last_request_at_,
             taken_on_request_, applied_at_, requests_, short_until_, sheds_,
             shed_index_, pinned_, pinned_if_shed_, discarded_,
-            next_pinned_if_shed_);
+            next_pinned_if_shed_, forced_index_);
   }
 
  private:
@@ -143,11 +146,19 @@ class Checkpoints {
   bool CanStart(bool soon = false) const;
   void Start(const State& state, bool is_local, Effects& effects);
   void Abort();
+  bool MayRequest() const;
   void FreeSpace(bool is_short);
   void ShedIfFull(Effects& effects);
   void AskForAttestations(Effects& effects) const;
   void TakeIfAskedForLong(NodeId peer);
-  void Clean() { store_.Clean(replicated_index(), node_.now, IdleTime()); }
+  void Clean() {
+    store_.Clean(std::max(replicated_index(), forced_index_), node_.now,
+                 IdleTime());
+  }
+  // A node that is short of space may compact up to here.
+  Index CoveredIndex() const {
+    return std::max(store_.stable(), forced_index_);
+  }
   Index latest_index() const { return empty() ? 0 : store_.all().back().index; }
   bool IsLatestUnstable() const { return store_.stable() < latest_index(); }
   // A few entries that a member never reports can keep any number of later records on disk.
@@ -176,6 +187,8 @@ class Checkpoints {
   Index shed_index_ = 0;
   Token pinned_;
   Token pinned_if_shed_;
+  // The last checkpoint up to which a full disk has made this node compact, stable or not.
+  Index forced_index_ = 0;
   // The oldest checkpoint, and whether that index was compacted, at the last discard since then.
   std::pair<Token, bool> discarded_;
   // The checkpoint being written.

@@ -88,6 +88,7 @@ class Engine final : public Replicator {
   }
   void HandleLoadFailed(Token token, Effects& effects) override {
     checkpoints_.HandleLoadFailed(token, effects);
+    checkpoints_.DiscardRecords(effects);
     UpdateTimers();
   }
   void HandlePeerUp(NodeId peer, Effects& effects) override;

@@ -167,9 +167,8 @@ void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
                 clients_fill ? 2 << 20 : dice.OneOf<uint64_t>({0, 0, 100'000}),
                 story);
   };
-  // Tiny keys get their first snapshot at 32 MiB, which is too slow to simulate.
   const bool fills_at_snapshot =
-      !clients_fill && !is_tiny && dice.For("at a snapshot").OneIn(2);
+      !clients_fill && dice.For("at a snapshot").OneIn(2);
   if (fills_at_snapshot) {
     const FillAtSnapshot trigger(fill);
     data.Await("no snapshot begins", [&] {

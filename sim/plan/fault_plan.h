@@ -79,7 +79,7 @@ struct DiskPlan {
   // The share of stored values that each node cannot read (world/value_damage.h). Needs `bytes`.
   uint32_t damaged_values_per_mille = 0;
   // In modes raft and ordered, a snapshot that makes room on a full disk also drops the entries
-  // that lagging members need, as in a real node.
+  // that lagging members need, as in a real node. For that moment no further snapshot fits.
   bool sheds_when_full = false;
   std::vector<HungDisk> hung;
 };

@@ -77,12 +77,23 @@ void Nodes::RefuseRecords(NodeId node) {
     Apply(FreeSpace{.node = node, .sheds = true});
 }
 
+bool Nodes::ReportReserve(NodeId node, uint64_t bytes) {
+  if (!TellTime(node)) return false;
+  StepNow(node, LoadFailed{.token = LoadFailed::kReserve, .room_bytes = bytes});
+  return TellTime(node);
+}
+
 void Nodes::Apply(const FreeSpace& request) {
   if (!TellTime(request.node)) return;
   run_.Count(FaultName::kFreeSpace);
   if (request.sheds) {
+    const bool runs_out =
+        run_.plan.disk.sheds_when_full &&
+        (RowOf(run_.plan.config.mode).commands & kMayTransact) != 0;
+    if (runs_out && !ReportReserve(request.node, 0)) return;
     StepNow(request.node,
             LoadFailed{LoadFailed::kLastRoom, "the disk is nearly full"});
+    if (runs_out && !ReportReserve(request.node, UINT64_MAX)) return;
   }
   if ((RowOf(run_.plan.config.mode).commands & kMayTransact) == 0) {
     if (request.sheds) return;
