@@ -309,6 +309,7 @@ void Replica::Step(const Event& event, Effects& effects) {
       replicator_->NoteStateBytes(StateBytes());
     // One that does not fit would use up the reserve, and keep out the deletes that it needs.
     replicator_->DeferSnapshots(
+        snapshot_room_ != UINT64_MAX &&
         std::max(StateBytes(), store_.snapshot_bytes()) > snapshot_room_);
     // With what was delivered in this step.
     if (replicator_->WantsEntries()) SupplyEntries(effects);

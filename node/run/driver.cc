@@ -128,10 +128,11 @@ uint64_t Driver::SnapshotBytes() const {
          (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
 }
 
-bool Driver::WouldBlockLog(uint64_t bytes) const {
+bool Driver::WouldBlockLog(uint64_t bytes) {
   // A small one must reach the disk, since its refusal makes the replica free space.
-  return bytes > Journal::kSmallBurstBytes &&
-         bytes + refused_bytes() > log_->SnapshotRoom().value_or(UINT64_MAX);
+  if (bytes <= Journal::kSmallBurstBytes) return false;
+  RefillReserve();  // Space may just have been freed.
+  return bytes + refused_bytes() > log_->SnapshotRoom().value_or(UINT64_MAX);
 }
 
 SegmentedLog::Room Driver::RoomForSnapshots() const {

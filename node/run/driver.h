@@ -134,7 +134,7 @@ class Driver {
   // Of the records that wait for a full disk.
   uint64_t refused_bytes() const { return refused_bytes_.value_or(0); }
   // Whether a large write of this size exceeds all that is left of a short reserve.
-  bool WouldBlockLog(uint64_t bytes) const;
+  bool WouldBlockLog(uint64_t bytes);
   // What a snapshot of the store would take now.
   uint64_t SnapshotBytes() const;
   // The node will start over without its log, as after Effects::differs.

@@ -149,6 +149,12 @@ std::vector<std::string> BatchOf(const std::string& command, int batch,
   return words;
 }
 
+bool Succeeds(RespClient& redis, const std::vector<std::string>& words,
+              Duration patience = kTestPatience) {
+  const auto reply = redis.Call(words, patience);
+  return reply.ok() && reply->type != RespType::kError;
+}
+
 void WriteBatches(RespClient& redis, const std::string& command, int first,
                   int end) {
   for (int batch = first; batch < end; ++batch)
@@ -204,9 +210,9 @@ TEST(FullDiskTest, ItMayLosePowerDuringEverySnapshotThatUsesTheReserve) {
     const auto write = [&](const std::string& command, int batches) {
       auto redis = RespClient::Connect(cluster->endpoint(1), kTestPatience);
       for (int batch = 0; batch < batches; ++batch) {
-        if (!redis.ok()) return false;
-        const auto reply = redis->Call(BatchOf(command, batch % 40), kSecond);
-        if (!reply.ok() || reply->type == RespType::kError) return false;
+        if (!redis.ok() ||
+            !Succeeds(*redis, BatchOf(command, batch % 40), kSecond))
+          return false;
       }
       return true;
     };
@@ -226,8 +232,7 @@ TEST(FullDiskTest, ItMayLosePowerDuringEverySnapshotThatUsesTheReserve) {
         *RespClient::Connect(cluster->endpoint(1), kTestPatience);
     for (int batch = 0; batch < 40; ++batch) {
       ASSERT_TRUE(Eventually([&] {
-        const auto reply = redis.Call(BatchOf("MSET", batch), kTestPatience);
-        return reply.ok() && reply->type != RespType::kError;
+        return Succeeds(redis, BatchOf("MSET", batch));
       })) << cluster.Told(1);
     }
   }
@@ -238,10 +243,9 @@ TEST(FullDiskTest, RestartsLendNoMoreOfTheReserveToWritesThatAddData) {
     TestCluster cluster(1, "segment_bytes: 65536", mode);
     int batches = 0;
     const auto add = [&] {
-      const auto reply =
-          RespClient::Connect(cluster->endpoint(1), kTestPatience)
-              ->Call(BatchOf("MSET", batches++), kTestPatience);
-      return reply.ok() && reply->type != RespType::kError;
+      RespClient redis =
+          *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+      return Succeeds(redis, BatchOf("MSET", batches++));
     };
     while (batches < 40) ASSERT_TRUE(Eventually(add));
     MachineOf(cluster.ConfigFlag(1)).disk.LeaveFree(0);
@@ -276,10 +280,7 @@ TEST(FullDiskTest, ANodeThatHasMadeRoomIsReadyWithoutAnotherWrite) {
                         mode);
     RespClient redis =
         *RespClient::Connect(cluster->endpoint(1), kTestPatience);
-    const auto write = [&] {
-      const auto reply = redis.Call(BatchOf("MSET", 0), kTestPatience);
-      return reply.ok() && reply->type != RespType::kError;
-    };
+    const auto write = [&] { return Succeeds(redis, BatchOf("MSET", 0)); };
     for (int batch = 0; batch < 80; ++batch) ASSERT_TRUE(Eventually(write));
     for (int id = 1; id <= nodes; ++id)
       MachineOf(cluster.ConfigFlag(id)).disk.LeaveFree(0);
@@ -384,9 +385,7 @@ TEST_P(TinyKeysTest, DeletesFreeTheDiskWheneverItWasFilled) {
     RespClient redis =
         *RespClient::Connect(cluster->endpoint(1), kTestPatience);
     const auto write = [&](const std::string& command, int batch) {
-      const auto reply =
-          redis.Call(BatchOf(command, batch, /*value_bytes=*/1), kTestPatience);
-      return reply.ok() && reply->type != RespType::kError;
+      return Succeeds(redis, BatchOf(command, batch, /*value_bytes=*/1));
     };
     int batches = 0;
     for (; batches < filled_at; ++batches) {
@@ -494,6 +493,21 @@ TEST_P(DeadlockTest, ADeleteThatExceedsTheReserveIsRefusedAndSmallerOnesWork) {
   ASSERT_TRUE(Write("DEL", kKeys / 2, 100));
   ASSERT_TRUE(Eventually([&] { return TryToWrite("FLUSHALL", 0, 0); }));
   EXPECT_TRUE(Write("MSET", kKeys / 10, 100));
+}
+
+TEST_P(DeadlockTest, NoDeleteIsTooLargeOnceSpaceIsFreed) {
+  ASSERT_NO_FATAL_FAILURE(StartAndWriteKeys("snapshot_log_bytes: 16777216"));
+  for (int id = 1; id <= GetParam().second; ++id) ShrinkReserve(id, 1'500'000);
+  ASSERT_TRUE(Eventually([&] { return !TryToWrite("MSET", 0, 100); }));
+  ASSERT_TRUE(Eventually([&] { return TryToWrite("DEL", 0, 100); }));
+  ASSERT_FALSE(TryToWrite("DEL", 0, kKeys));
+  for (int id = 1; id <= GetParam().second; ++id) DiskOf(id).LeaveFree(1 << 30);
+  // A snapshot may still come first.
+  EXPECT_TRUE(Eventually([&] {
+    const bool is_done = TryToWrite("DEL", 0, kKeys);
+    EXPECT_THAT(error(), ::testing::Not(HasSubstr("fewer keys")));
+    return is_done;
+  }));
 }
 
 TEST_P(DeadlockTest, ASnapshotThatRunsOutOfRoomGivesWayToDeletes) {
