@@ -10,12 +10,30 @@
 #include "core/modes.h"
 #include "gtest/gtest.h"
 #include "sim/plan/changes.h"
+#include "sim/plan/latency.h"
 #include "sim/run/run.h"
 
 namespace distdb::sim {
 namespace {
 
 constexpr uint64_t kSeeds = 2000;
+
+TEST(DrawPlanTest, AnExpiryMayBeLateOnlyIfMoreThanFClocksAreFarAhead) {
+  for (uint64_t seed = 0; seed < 100; ++seed) {
+    Plan plan = PlanOfSeed(seed, {.mode = Mode::kOrdered});
+    const int faults = FaultBudget(plan.config);
+    if (plan.config.entry_format < kEntryFormat3 || faults == 0) continue;
+    plan.actions.clear();
+    std::ranges::fill(plan.wall_offset, 0);
+    for (int ahead = 1; ahead <= faults + 1; ++ahead) {
+      plan.wall_offset[ahead - 1] = 3 * kSecond;
+      EXPECT_EQ(ProbeBound(plan, kSecond, /*is_expiry=*/true) -
+                    ProbeBound(plan, kSecond, /*is_expiry=*/false),
+                ahead > faults ? 3 * kSecond : 0)
+          << seed;
+    }
+  }
+}
 
 TEST(DrawPlanTest, WhoeverFailsSharesOneBudget) {
   std::set<int> sizes;

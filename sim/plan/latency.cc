@@ -20,13 +20,18 @@ Duration SyncLatency(const DiskPlan& disk) {
          2 * (disk.fsync_time + disk.fsync_jitter);
 }
 
-// Whether a majority of the voters are correct and have clocks that agree after all jumps.
-bool MostClocksAgree(const Plan& plan) {
+std::vector<Duration> OffsetsAfterJumps(const Plan& plan) {
   std::vector<Duration> offsets = plan.wall_offset;
   for (const Action& action : plan.actions) {
     if (const auto* const jump = std::get_if<ClockJump>(&action.body))
       offsets[jump->node.value()] += jump->by;
   }
+  return offsets;
+}
+
+// Whether a majority of the voters are correct and have clocks that agree.
+bool MostClocksAgree(const Plan& plan) {
+  const std::vector<Duration> offsets = OffsetsAfterJumps(plan);
   const NodeSet correct = plan.Returning();
   // After a reconfiguration, any of the nodes may be the voters.
   const int needed = HasChanges(plan) ? correct.size() : plan.nodes() / 2 + 1;
@@ -38,6 +43,21 @@ bool MostClocksAgree(const Plan& plan) {
     if (close.size() >= needed) return true;
   }
   return false;
+}
+
+// A node that starts follows any f + 1 clocks that are far ahead of the majority. In protocol 2
+// the TTLs of its keys count from there.
+Duration OriginClockLead(const Plan& plan) {
+  if (plan.config.mode != Mode::kOrdered ||
+      plan.config.entry_format < kEntryFormat3)
+    return 0;
+  std::vector<Duration> offsets = OffsetsAfterJumps(plan);
+  const auto faults = static_cast<size_t>(FaultBudget(plan.config));
+  if (offsets.size() <= faults) return 0;
+  absl::c_sort(offsets);
+  const Duration lead =
+      offsets[offsets.size() - 1 - faults] - offsets[(offsets.size() - 1) / 2];
+  return lead > kClocksApartMax ? lead : 0;
 }
 
 Duration MessageLatency(const Plan& plan) {
@@ -82,7 +102,8 @@ Duration Bound(const Plan& plan, Duration reached, bool is_expiry) {
   // A new log waits for clocks that agree. Nodes report theirs once a second.
   const Duration first_time =
       MostClocksAgree(plan) ? 0 : LogClock::kPatience + kSecond;
-  return (FaultBudget(config) + 1) * leader + stopped + first_time;
+  return (FaultBudget(config) + 1) * leader + stopped + first_time +
+         (is_expiry ? OriginClockLead(plan) : 0);
 }
 
 }  // namespace
