@@ -10,6 +10,10 @@
 
 namespace distdb::sim {
 
+bool PeerBudgets::Process::StartsToLead(const ordered::Inspector& engine) {
+  return !std::exchange(is_leading_, engine.IsLeading()) && is_leading_;
+}
+
 std::string PeerBudgets::Process::CheckTimeout(
     const ordered::Inspector& engine) {
   const bool is_same_view =
@@ -126,9 +130,12 @@ void PeerBudgets::OnState(Time at, NodeId node, const Event& event,
     process = Process();
   const ordered::Inspector engine(replica.replicator());
   // Before entry format 4 a readmission voids no other request. So a leader also retries one that
-  // it has watched as a follower, and that the other voters are timing.
-  const bool may_be_stale = replica.EntryFormat() < kEntryFormat4 &&
-                            std::holds_alternative<Tick>(event);
+  // it has watched as a follower, and that the other voters are timing. It first does so as its
+  // view starts.
+  const bool starts_view = process.StartsToLead(engine);
+  const bool may_be_stale =
+      replica.EntryFormat() < kEntryFormat4 &&
+      (starts_view || std::holds_alternative<Tick>(event));
   for (const std::string& excess :
        {process.CheckTimeout(engine),
         may_be_stale ? "" : process.CheckReadmissions(at, effects, engine),
