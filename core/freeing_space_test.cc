@@ -269,6 +269,23 @@ TEST_P(FreeingCheckpointsTest, UnequalOnesFreeTheLogOnlyIfNoFurtherOneFits) {
   }
 }
 
+TEST_P(FreeingCheckpointsTest, WithoutRoomAnOlderOneIsFreedAlthoughItWasSent) {
+  for (int node = 0; node < kDown; ++node) Ask(node, LoadFailed::kShortOfSpace);
+  cluster_.Restart(kDown);
+  cluster_.Run(5 * kSecond);
+  ASSERT_EQ(cluster_.Get(kDown, "k"), "small");
+  cluster_.Crash(kDown);
+  for (int i = 0; i < 5; ++i) Put(std::string(50'000, 'v'));
+  Put("later");
+  for (int node = 0; node < kDown; ++node) {
+    Ask(node, LoadFailed::kShortOfSpace);
+    ReportReserve(node, 0);
+    Ask(node, LoadFailed::kLastRoom);
+    EXPECT_LT(DiskBytes(node), 10'000u) << node;
+    ReportReserve(node, UINT64_MAX);
+  }
+}
+
 TEST_P(FreeingCheckpointsTest, AnUnstableOneFreesNothingThatAQuorumLacks) {
   cluster_.DropWhere([](const testing::InFlight& sent) {
     return sent.to == 2 && sent.message.kind == MessageKind::kAccept;

@@ -146,21 +146,22 @@ void Checkpoints::FreeSpace(bool is_short) {
 
 // The latest checkpoint may have begun before the disk filled, and have used up the reserve.
 void Checkpoints::ShedIfFull(Effects& effects) {
+  if (!node_.wal.journal().full() && !writer_.is_deferred()) return;
   const Index latest = latest_index();
-  if ((!node_.wal.journal().full() && !writer_.is_deferred()) ||
-      std::min(shed_index_, CoveredIndex()) >= latest)
-    return;
   // No further checkpoint fits, so if the others have taken theirs elsewhere, none becomes stable.
   const NodeSet committed = node_.quorums().voters.Where([&](NodeId voter) {
     return voter == node_.self() || node_.peers.CommitIndexOf(voter) >= latest;
   });
   if (writer_.is_deferred() && committed.size() > 2 * node_.quorums().faults)
     forced_index_ = latest;
+  // An older one that a peer is downloading would keep all later records on disk.
+  store_.Clean(std::max(replicated_index(), forced_index_), node_.now,
+               /*idle_time=*/0);
   if (CoveredIndex() < latest) return AskForAttestations(effects);
-  shed_index_ = latest;
-  pinned_ = pinned_if_shed_;
-  discarded_ = {};
-  Clean();
+  if (std::exchange(shed_index_, latest) != latest) {
+    pinned_ = pinned_if_shed_;
+    discarded_ = {};
+  }
   CompactLog();
 }
 

@@ -151,10 +151,7 @@ class Checkpoints {
   void ShedIfFull(Effects& effects);
   void AskForAttestations(Effects& effects) const;
   void TakeIfAskedForLong(NodeId peer);
-  void Clean() {
-    store_.Clean(std::max(replicated_index(), forced_index_), node_.now,
-                 IdleTime());
-  }
+  void Clean() { store_.Clean(replicated_index(), node_.now, IdleTime()); }
   // A node that is short of space may compact up to here.
   Index CoveredIndex() const {
     return std::max(store_.stable(), forced_index_);
