@@ -24,6 +24,8 @@ constexpr int kSecondsBeforeReopening = 15;
 constexpr int kSecondsBeforeAbandoning = 30;
 constexpr Duration kReopeningPause = 600 * kSecond;
 constexpr Duration kReportLifetime = 3 * kSecond;
+// In entries. About so many may have been in flight when the disk filled.
+constexpr uint64_t kShortBacklog = 256;
 
 uint64_t AppliedIndexOf(const std::vector<StateMark>& marks) {
   return marks.empty() ? 0 : marks.front().position;
@@ -115,8 +117,25 @@ bool SpaceReclaimer::IsDeadlocked(Time now, int seconds) const {
       now < *blocked_since_ + seconds * kSecond || !driver_.HasLogOrder())
     return false;
   const ModeRow& mode = RowOf(replica.config().mode);
-  return HealthyVotersAt(AppliedIndexOf(replica.Marks()) + 1, now).size() <=
-         mode.Liars(replica.Voters().size());
+  const int voters = replica.Voters().size();
+  const uint64_t applied = AppliedIndexOf(replica.Marks());
+  const int ahead = HealthyVotersAt(applied + 1, now).size();
+  if (ahead <= mode.Liars(voters)) return true;
+  // An application has only its endpoint.
+  const bool is_needed = ahead < mode.nodes_needed(voters) ||
+                         (replica.grants() != nullptr && replica.ServesData());
+  // A long backlog would use up the room for the peers' snapshot in vain.
+  return is_needed && !CanTransfer(Sources(now)) &&
+         HealthyVotersAt(applied + kShortBacklog, now).size() <=
+             mode.Liars(voters);
+}
+
+bool SpaceReclaimer::CanTransfer(NodeSet sources) const {
+  const Replica& replica = driver_.replica();
+  const ModeRow& mode = RowOf(replica.config().mode);
+  // In mode ordered, fewer voters get no stable checkpoint, and so would send only entries.
+  return sources.size() >=
+         (mode.survives_liars ? mode.nodes_needed(replica.Voters().size()) : 1);
 }
 
 bool SpaceReclaimer::HasSnapshotRunOut() const {
@@ -262,9 +281,7 @@ void SpaceReclaimer::MakeRoomToCatchUp(Time now) {
   const ModeRow& mode = RowOf(replica.config().mode);
   const bool has_quorum =
       sources.size() >= mode.nodes_needed(replica.Voters().size());
-  // In mode ordered, fewer voters get no stable checkpoint, and so would send only entries.
-  if (sources.empty() || (mode.survives_liars && !has_quorum) ||
-      ++stuck_seconds_ < kSecondsBeforeEviction)
+  if (!CanTransfer(sources) || ++stuck_seconds_ < kSecondsBeforeEviction)
     return;
   const uint64_t bytes =
       std::max(log.values().usage().retired_bytes / 2, 4 * log.segment_bytes());

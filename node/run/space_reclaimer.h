@@ -12,8 +12,9 @@
 // write. If that does not help either, and all other voters are such, it recovers as after a lost
 // disk.
 //
-// If nobody is ahead, no peer's snapshot will come. A blocked node then lends its whole reserve to
-// the refused writes. If its own snapshot has used that up, it reopens its log, which drops that.
+// No peer's snapshot will come if nobody is ahead, or if the deletes cannot commit without this
+// node. A blocked node then lends its whole reserve to the refused writes, unless it is far behind.
+// If its own snapshot has used that up, it reopens its log, which drops that.
 //
 // Not thread-safe.
 
@@ -80,8 +81,9 @@ class SpaceReclaimer {
   uint64_t DataBytes() const;
   uint64_t ClearlyLessThan(uint64_t bytes) const;
   void ShedForFullPeers();
-  // Whether the log has been blocked for so long, and no correct voter is known to be ahead.
+  // Whether the log has been blocked for so long, and only this node's reserve can end that.
   bool IsDeadlocked(Time now, int seconds) const;
+  bool CanTransfer(NodeSet sources) const;
   // Whether a snapshot that makes room has used up the reserve.
   bool HasSnapshotRunOut() const;
   // The other voters that have reports, and have applied at least that index.

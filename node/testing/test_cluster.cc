@@ -33,9 +33,10 @@ void SetFileBytesMax(pid_t pid, rlim_t bytes) {
 }  // namespace
 
 TestCluster::TestCluster(int nodes, const std::string& settings,
-                         ReplicationMode mode) {
+                         ReplicationMode mode, int endpoints) {
   LocalClusterOptions options;
   options.nodes = nodes;
+  options.endpoints = endpoints;
   options.mode = mode;
   options.dir = dir_.path();
   options.program = DistdbPath();
@@ -43,7 +44,7 @@ TestCluster::TestCluster(int nodes, const std::string& settings,
       LocalCluster::Create(options);
   EXPECT_TRUE(cluster.ok()) << cluster.status();
   cluster_ = *std::move(cluster);
-  for (int id = 1; id <= nodes; ++id) {
+  for (int id = 1; id <= nodes + endpoints; ++id) {
     std::ofstream(ConfigPath(dir_.path(), static_cast<uint32_t>(id)),
                   std::ios::app)
         << settings << "\n";

@@ -18,9 +18,9 @@ namespace distdb {
 
 class TestCluster {
  public:
-  // Starts `nodes`, each with the lines `settings` in its configuration.
+  // Starts `nodes` voters and the endpoints, each with the lines `settings` in its configuration.
   explicit TestCluster(int nodes = 4, const std::string& settings = "",
-                       ReplicationMode mode = BRACHA);
+                       ReplicationMode mode = BRACHA, int endpoints = 0);
 
   LocalCluster& operator*() { return *cluster_; }
   LocalCluster* operator->() { return cluster_.get(); }

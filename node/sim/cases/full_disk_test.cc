@@ -532,6 +532,53 @@ INSTANTIATE_TEST_SUITE_P(Modes, DeadlockTest,
                                            std::pair(ORDERED, 1),
                                            std::pair(ORDERED, 4)));
 
+// One voter dies, so no other node can commit the deletes. The flag says whether the full node
+// is the only endpoint, or else a voter.
+using NeededFullNodeTest = ::testing::TestWithParam<bool>;
+
+TEST_P(NeededFullNodeTest, DeletesGetThroughAlthoughItsPeersAreAhead) {
+  const bool is_endpoint = GetParam();
+  for (const int batches : {60, 90, 120}) {
+    TestCluster cluster(4, "segment_bytes: 65536 http_address: '127.0.0.1:0'",
+                        ORDERED, /*endpoints=*/is_endpoint ? 1 : 0);
+    const int server = is_endpoint ? 5 : 1;
+    const int full = is_endpoint ? 5 : 3;
+    const Endpoint http = HttpEndpoint(cluster.Told(server));
+    const auto write = [&](const std::string& command, int batch) {
+      std::vector<std::string> words = BatchOf(command, batch, 1);
+      for (size_t key = 1; key < words.size(); key += command == "DEL" ? 1 : 2)
+        words[key].append(300, 'k');
+      return Eventually([&] {
+        auto redis =
+            RespClient::Connect(cluster->endpoint(server), kTestPatience);
+        return redis.ok() && Succeeds(*redis, words);
+      });
+    };
+    ASSERT_TRUE(write("MSET", 0));
+    RevisionAt(http);
+    for (int batch = 1; batch < batches; ++batch)
+      ASSERT_TRUE(write("MSET", batch));
+    MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(0);
+    for (int batch = 0; batch < batches; ++batch) {
+      ASSERT_TRUE(write("DEL", batch)) << batches << cluster.Told(full);
+      if (batch == batches / 2) cluster.Kill(4);
+    }
+    ASSERT_TRUE(Eventually([&] {
+      return absl::StrContains(
+          HttpPoster(http, "/v3/kv/compaction",
+                     absl::StrCat(R"({"revision":")", RevisionAt(http), "\"}"))
+              .Hear(),
+          R"("header")");
+    })) << cluster.Told(full);
+    for (int batch = 0; batch < batches / 3; ++batch)
+      ASSERT_TRUE(write("MSET", batch)) << batches << cluster.Told(full);
+    EXPECT_THAT(cluster.Told(full),
+                ::testing::Not(HasSubstr("deletes its log")));
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Roles, NeededFullNodeTest, ::testing::Bool());
+
 struct FullFollower {
   ReplicationMode mode = RAFT;
   bool has_dead_node = false;
