@@ -18,18 +18,21 @@ namespace {
 
 constexpr uint64_t kSeeds = 2000;
 
-TEST(DrawPlanTest, AnExpiryMayBeLateOnlyIfMoreThanFClocksAreFarAhead) {
+TEST(DrawPlanTest, AnExpiryMayBeLateOnlyAsFarAsCorrectClocksDiffer) {
   for (uint64_t seed = 0; seed < 100; ++seed) {
     Plan plan = PlanOfSeed(seed, {.mode = Mode::kOrdered});
-    const int faults = FaultBudget(plan.config);
-    if (plan.config.entry_format < kEntryFormat3 || faults == 0) continue;
+    const NodeSet correct = plan.Correct().Where(
+        [&](NodeId node) { return !plan.false_clocks.Contains(node); });
+    if (plan.config.entry_format < kEntryFormat3 || correct.size() < 2)
+      continue;
     plan.actions.clear();
-    std::ranges::fill(plan.wall_offset, 0);
-    for (int ahead = 1; ahead <= faults + 1; ++ahead) {
-      plan.wall_offset[ahead - 1] = 3 * kSecond;
+    for (const NodeId node : NodeSet::FirstN(plan.nodes()))
+      plan.wall_offset[node.value()] = correct.Contains(node) ? 0 : kSecond;
+    for (const Duration behind : {Duration{0}, kSecond / 2}) {
+      plan.wall_offset[(*correct.begin()).value()] = -behind;
       EXPECT_EQ(ProbeBound(plan, kSecond, /*is_expiry=*/true) -
                     ProbeBound(plan, kSecond, /*is_expiry=*/false),
-                ahead > faults ? 3 * kSecond : 0)
+                2 * behind)
           << seed;
     }
   }

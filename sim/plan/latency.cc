@@ -45,19 +45,18 @@ bool MostClocksAgree(const Plan& plan) {
   return false;
 }
 
-// A node that starts follows any f + 1 clocks that are far ahead of the majority. In protocol 2
-// the TTLs of its keys count from there.
-Duration OriginClockLead(const Plan& plan) {
+// In protocol 2 a TTL counts from the origin's clock and ends by the voters', so it is only as
+// exact as the correct clocks agree.
+Duration ClockSpread(const Plan& plan) {
+  const NodeSet correct = plan.Correct().Where(
+      [&](NodeId node) { return !plan.false_clocks.Contains(node); });
   if (plan.config.mode != Mode::kOrdered ||
-      plan.config.entry_format < kEntryFormat3)
+      plan.config.entry_format < kEntryFormat3 || correct.empty())
     return 0;
-  std::vector<Duration> offsets = OffsetsAfterJumps(plan);
-  const auto faults = static_cast<size_t>(FaultBudget(plan.config));
-  if (offsets.size() <= faults) return 0;
-  absl::c_sort(offsets);
-  const Duration lead =
-      offsets[offsets.size() - 1 - faults] - offsets[(offsets.size() - 1) / 2];
-  return lead > kClocksApartMax ? lead : 0;
+  const std::vector<Duration> offsets = OffsetsAfterJumps(plan);
+  std::vector<Duration> shown;
+  for (const NodeId node : correct) shown.push_back(offsets[node.value()]);
+  return std::ranges::max(shown) - std::ranges::min(shown);
 }
 
 Duration MessageLatency(const Plan& plan) {
@@ -102,8 +101,9 @@ Duration Bound(const Plan& plan, Duration reached, bool is_expiry) {
   // A new log waits for clocks that agree. Nodes report theirs once a second.
   const Duration first_time =
       MostClocksAgree(plan) ? 0 : LogClock::kPatience + kSecond;
-  return (FaultBudget(config) + 1) * leader + stopped + first_time +
-         (is_expiry ? OriginClockLead(plan) : 0);
+  // The probe doubles its pause, so it may see a late expiry twice as late.
+  const Duration late = is_expiry ? 2 * ClockSpread(plan) : 0;
+  return (FaultBudget(config) + 1) * leader + stopped + first_time + late;
 }
 
 }  // namespace
