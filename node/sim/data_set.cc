@@ -17,7 +17,8 @@ constexpr char kSpareKey[] = "spare";
 constexpr size_t kGrowthBytes = 30'000;
 // About what the shortest key and value take in a snapshot.
 constexpr size_t kKeyBytesMin = 100;
-constexpr size_t kReadBatchKeys = 10'000;
+// The slowest link carries so much within a client's timeout.
+constexpr size_t kReadBatchBytes = 500'000;
 
 }  // namespace
 
@@ -170,7 +171,7 @@ void DataSet::Verify(const Node& node, absl::string_view damaged_key) {
   if (!damaged_key.empty())
     read({"MGET", std::string(damaged_key)}).IgnoreError();
   for (const RedisConnection::Words& intact :
-       Batches("MGET", kReadBatchKeys,
+       Batches("MGET", std::max<size_t>(kReadBatchBytes / BytesPerKey(), 1),
                [&](const std::string& key) { return key != damaged_key; })) {
     Await(node.name() + " does not serve intact values",
           [&] { return read(intact); });
