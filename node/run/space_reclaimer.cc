@@ -46,7 +46,8 @@ void SpaceReclaimer::Hear(Time now, NodeId peer, const Vitals& vitals) {
       vitals.disk_hangs) {
     reports_.erase(peer);
   } else {
-    reports_[peer] = {now, AppliedIndexOf(vitals.states), *vitals.data_bytes};
+    reports_[peer] = {now, AppliedIndexOf(vitals.states), *vitals.data_bytes,
+                      vitals.disk_is_on_reserve};
   }
 }
 
@@ -101,14 +102,35 @@ void SpaceReclaimer::Turn(Time now) {
       !driver_.disk_is_full()) {
     stuck_seconds_ = 0;
     blocked_since_.reset();
+    // The writes that now commit without this node would use up the room for its peers' snapshot.
+    if (has_lent_ && !IsEndpoint() && HaveOthersRoom(now)) {
+      has_lent_ = false;
+      log.RevokeOverdraft();
+    }
     return;
   }
   blocked_since_ = blocked_since_.value_or(now);
   // The refused write may be the delete or compaction without which no snapshot fits.
   if (IsDeadlocked(now, kSecondsBeforeOverdraft) &&
-      !driver_.replica().IsMakingRoom())
+      !driver_.replica().IsMakingRoom()) {
+    has_lent_ = true;
     log.AllowOverdraft();
+  }
   MakeRoomToCatchUp(now);
+}
+
+bool SpaceReclaimer::IsEndpoint() const {
+  const Replica& replica = driver_.replica();
+  return replica.grants() != nullptr && replica.ServesData() &&
+         !replica.Voters().Contains(replica.config().self);
+}
+
+bool SpaceReclaimer::HaveOthersRoom(Time now) const {
+  const Replica& replica = driver_.replica();
+  const NodeSet with_room = HealthyVotersAt(0, now).Where(
+      [this](NodeId voter) { return !reports_.at(voter).is_on_reserve; });
+  return with_room.size() >=
+         RowOf(replica.config().mode).nodes_needed(replica.Voters().size());
 }
 
 bool SpaceReclaimer::IsDeadlocked(Time now, int seconds) const {
@@ -122,8 +144,7 @@ bool SpaceReclaimer::IsDeadlocked(Time now, int seconds) const {
   const int ahead = HealthyVotersAt(applied + 1, now).size();
   if (ahead <= mode.Liars(voters)) return true;
   // An application has only its endpoint.
-  const bool is_needed = ahead < mode.nodes_needed(voters) ||
-                         (replica.grants() != nullptr && replica.ServesData());
+  const bool is_needed = ahead < mode.nodes_needed(voters) || IsEndpoint();
   // A long backlog would use up the room for the peers' snapshot in vain.
   return is_needed && !CanTransfer(Sources(now)) &&
          HealthyVotersAt(applied + kShortBacklog, now).size() <=
@@ -296,17 +317,19 @@ void SpaceReclaimer::MakeRoomToCatchUp(Time now) {
             " of its old files to catch up; it will fetch the values that are "
             "still in use"));
   } else if (stuck_seconds_ >= kSecondsBeforeAbandoning &&
-             sources == replica.Voters().Without(replica.config().self)) {
+             (IsEndpoint() ||
+              sources == replica.Voters().Without(replica.config().self))) {
     driver_.AbandonLog(
-        "the disk has no room to catch up, but all other voters hold less data "
-        "by now: this node "
-        "deletes its log, and recovers by state transfer");
+        "the disk has no room to catch up, but the other voters hold less data "
+        "by now: this node deletes its log, and recovers by state transfer");
   } else if (stuck_seconds_ >= kSecondsBeforeOverdraft) {
     // The refused entries go first, and then the snapshot that replaces them.
     const NodeSet fitting = sources.Where([&](NodeId source) {
       return reports_.at(source).data_bytes < log.reserve_bytes();
     });
-    if (fitting.size() > sources.size() / 2) log.AllowOverdraft();
+    if (fitting.size() <= sources.size() / 2) return;
+    has_lent_ = false;
+    log.AllowOverdraft();
   }
 }
 

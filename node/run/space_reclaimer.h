@@ -9,11 +9,12 @@
 // Without such segments, or in raft with fewer such voters, it takes their smaller snapshot into
 // its reserve. They send one because they *shed* the entries that it lacks. A refused write blocks
 // the log until all of it fits, so a node that is still stuck *reopens* its log, which drops that
-// write. If that does not help either, and all other voters are such, it recovers as after a lost
-// disk.
+// write. If that does not help either, it recovers as after a lost disk: a voter only if all other
+// voters are such.
 //
 // No peer's snapshot will come if nobody is ahead, or if the deletes cannot commit without this
 // node. A blocked node then lends its whole reserve to the refused writes, unless it is far behind.
+// A voter stops that once the others can commit without it.
 // If its own snapshot has used that up, it reopens its log, which drops that.
 //
 // Not thread-safe.
@@ -64,6 +65,7 @@ class SpaceReclaimer {
     Time at;
     uint64_t applied_index = 0;
     uint64_t data_bytes = 0;
+    bool is_on_reserve = false;
   };
 
   // The free space, and the current segment, which is allocated already.
@@ -83,6 +85,9 @@ class SpaceReclaimer {
   void ShedForFullPeers();
   // Whether the log has been blocked for so long, and only this node's reserve can end that.
   bool IsDeadlocked(Time now, int seconds) const;
+  bool IsEndpoint() const;
+  // Whether a quorum of other voters is healthy, and has not begun to use its reserves.
+  bool HaveOthersRoom(Time now) const;
   bool CanTransfer(NodeSet sources) const;
   // Whether a snapshot that makes room has used up the reserve.
   bool HasSnapshotRunOut() const;
@@ -112,6 +117,7 @@ class SpaceReclaimer {
   int stuck_seconds_ = 0;       // While there were sources.
   // Since when the disk is full and the log stands still.
   std::optional<Time> blocked_since_;
+  bool has_lent_ = false;  // The last overdraft was for a deadlock.
   // The last snapshot that it has noticed, and the size of the store then.
   std::optional<Time> snapshot_at_;
   uint64_t stored_bytes_ = 0;

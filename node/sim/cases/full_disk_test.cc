@@ -533,7 +533,7 @@ INSTANTIATE_TEST_SUITE_P(Modes, DeadlockTest,
                                            std::pair(ORDERED, 4)));
 
 // One voter dies, so no other node can commit the deletes. The flag says whether the full node
-// is the only endpoint, or else a voter.
+// is an endpoint, or else a voter.
 using NeededFullNodeTest = ::testing::TestWithParam<bool>;
 
 TEST_P(NeededFullNodeTest, DeletesGetThroughAlthoughItsPeersAreAhead) {
@@ -575,6 +575,48 @@ TEST_P(NeededFullNodeTest, DeletesGetThroughAlthoughItsPeersAreAhead) {
     EXPECT_THAT(cluster.Told(full),
                 ::testing::Not(HasSubstr("deletes its log")));
   }
+}
+
+// It gets an overdraft while it is needed, and then others write far more than its reserve.
+TEST_P(NeededFullNodeTest, ItCatchesUpAfterLaterWritesAndDeletesElsewhere) {
+  const bool is_endpoint = GetParam();
+  TestCluster cluster(4, "segment_bytes: 65536", ORDERED,
+                      /*endpoints=*/is_endpoint ? 2 : 0);
+  const int server = is_endpoint ? 6 : 1;
+  const int full = is_endpoint ? 5 : 3;
+  const auto write = [&](int id, const std::string& command, int batch) {
+    return Eventually([&] {
+      auto redis = RespClient::Connect(cluster->endpoint(id), kTestPatience);
+      return redis.ok() && Succeeds(*redis, BatchOf(command, batch));
+    });
+  };
+  const auto has_told = [&](absl::string_view text) {
+    return absl::StrContains(cluster.Told(full), text);
+  };
+  int batches = 0;
+  while (batches < 100) ASSERT_TRUE(write(server, "MSET", batches++));
+  MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(0);
+  while (batches < 200) ASSERT_TRUE(write(server, "MSET", batches++));
+  ASSERT_TRUE(Eventually([&] { return has_told("is nearly full"); }));
+  const uint64_t reserve = cluster.ReserveBytes(full);
+  cluster.Kill(4);
+  ASSERT_TRUE(Eventually(
+      [&] { return cluster.ReserveBytes(full) + 200'000 < reserve; }));
+  if (!is_endpoint) {
+    cluster.Start(4);
+    ASSERT_TRUE(write(4, "DEL", 0));
+  }
+  while (batches < 400) ASSERT_TRUE(write(server, "MSET", batches++));
+  while (batches > 5) ASSERT_TRUE(write(server, "DEL", --batches));
+  if (is_endpoint) {
+    ASSERT_TRUE(Eventually([&] { return has_told("deletes its log"); }));
+    // A simulated process ends where a real one executes itself again.
+    ASSERT_TRUE(Eventually([&] { return cluster.LogBytes(full) == 0; }));
+    cluster->Kill(full).IgnoreError();
+    cluster.Start(full);
+  }
+  EXPECT_TRUE(write(full, "MSET", 0)) << cluster.Told(full);
+  EXPECT_TRUE(is_endpoint || !has_told("deletes its log"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Roles, NeededFullNodeTest, ::testing::Bool());
