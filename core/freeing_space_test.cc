@@ -169,6 +169,23 @@ TEST_P(FreeingSpaceTest, ASnapshotThatExceedsTheReserveWaitsUntilItFits) {
   EXPECT_TRUE(HasCompleteSnapshot(0));
 }
 
+TEST_P(FreeingSpaceTest, AFollowerWhoseOwnSnapshotIsDeferredTakesItsPeers) {
+  cluster_.Restart(kDown);
+  cluster_.Run(15 * kSecond);
+  ReportReserve(kDown, 0);
+  Ask(kDown, Token(0));
+  cluster_.FillDisk(kDown);
+  for (int round = 0; round < 2; ++round) {
+    for (int i = 0; i < 5; ++i) Put(std::string(100'000, 'v'));
+    Put("last");
+    for (int node = 0; node < kDown; ++node)
+      Ask(node, LoadFailed::kShortOfSpace);
+  }
+  cluster_.EmptyDisk(kDown);
+  cluster_.Run(15 * kSecond);
+  EXPECT_EQ(cluster_.Get(kDown, "k"), "last");
+}
+
 using FreeingRaftLogTest = FreeingSpaceTest;
 
 TEST_P(FreeingRaftLogTest, AnAbandonedSnapshotPinsNothingThatTheLastOneCovers) {

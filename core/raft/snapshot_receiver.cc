@@ -24,9 +24,10 @@ Time SnapshotReceiver::AbortAt() const {
 bool SnapshotReceiver::HandlePart(NodeId from, const Message& message,
                                   Effects& effects) {
   // A full disk needs its room for a local snapshot, which frees space. Without
-  // an answer, the leader moves on to other nodes that wait.
+  // an answer, the leader moves on to other nodes that wait. But a transfer that
+  // has begun keeps a local snapshot from starting, and so must go on.
   const auto part = ReadNumbers<Part>(message.digest);
-  if (!writer_.Admission().ok()) {
+  if (!is_active_ && !writer_.Admission().ok()) {
     declined_index_ = part.index;
     return false;
   }
