@@ -174,7 +174,8 @@ CanCatchUp == \A p \in Nodes : node[p].applied < decided => IsHelped(p)
 CatchUpAtRest ==
     (\A p \in Nodes : ~IsHelped(p)) => \A p \in Nodes : node[p].applied = decided
 
-\* A full shelf or disk can break that. So nodes that are asked for long write a snapshot where they are.
+\* A full shelf or disk can break that. So nodes that are asked for long write a snapshot where
+\* they are.
 CatchUpByAsking ==
     LET AreAt(i) == Cardinality({q \in Nodes : node[q].applied = i}) > f
     IN  (\A p \in Nodes : ~IsHelped(p) /\ ~\E i \in node[p].applied+1..Last : AreAt(i))

@@ -14,8 +14,8 @@
 //
 // No peer's snapshot will come if nobody is ahead, or if the deletes cannot commit without this
 // node. A blocked node then lends its whole reserve to the refused writes, unless it is far behind.
-// A voter stops that once the others can commit without it.
-// If its own snapshot has used that up, it reopens its log, which drops that.
+// A voter stops lending once the others can commit without it. If a node's own snapshot has used
+// up the reserve, it reopens its log, which drops that snapshot.
 //
 // Not thread-safe.
 
