@@ -262,21 +262,39 @@ TEST_P(FreeingCheckpointsTest, AFullDiskFreesWhatAnEarlierOneHasKept) {
   EXPECT_EQ(cluster_.Get(kDown, "k"), "kept");
 }
 
-TEST_P(FreeingCheckpointsTest, UnequalOnesFreeTheLogOnlyIfNoFurtherOneFits) {
+class UnequalCheckpointsTest : public FreeingSpaceTest {
+ protected:
+  void SetUp() override {
+    for (int node = 0; node < kDown; ++node) {
+      Put(std::to_string(node));
+      Ask(node, Token(0));
+      ReportReserve(node, 0);
+      Ask(node, LoadFailed::kLastRoom);
+      ASSERT_GT(DiskBytes(node), 200'000u) << "one may still become stable";
+    }
+    cluster_.Run(10 * kSecond);
+    for (int node = 0; node < kDown; ++node) {
+      Ask(node, LoadFailed::kLastRoom);
+      ASSERT_LT(DiskBytes(node), 10'000u) << node;
+    }
+  }
+};
+
+TEST_P(UnequalCheckpointsTest, ACommonOneFollowsAsSoonAsItFits) {
+  for (int node = 0; node < kDown; ++node) ReportReserve(node, UINT64_MAX);
+  Put("kept");
+  cluster_.Crash(0);
+  cluster_.Restart(kDown);
+  cluster_.Run(10 * kSecond);
+  EXPECT_EQ(cluster_.Get(kDown, "k"), "kept");
+}
+
+TEST_P(UnequalCheckpointsTest, AfterRestartsAMemberGetsOneWhileWritesGoOn) {
   for (int node = 0; node < kDown; ++node) {
-    Put(std::to_string(node));
-    Ask(node, Token(0));
-    Ask(node, LoadFailed::kLastRoom);
-    ASSERT_GT(DiskBytes(node), 200'000u) << node;
-    ReportReserve(node, 0);
-    Ask(node, LoadFailed::kLastRoom);
-    EXPECT_LT(DiskBytes(node), 10'000u) << node;
-    ReportReserve(node, UINT64_MAX);
     cluster_.Crash(node);
     cluster_.Restart(node);
     cluster_.Run(15 * kSecond);
   }
-  // No checkpoint is shared, and these writes never pause.
   Put("kept");
   cluster_.Restart(kDown);
   const Time deadline = cluster_.now() + 60 * kSecond;
@@ -310,6 +328,7 @@ TEST_P(FreeingCheckpointsTest, AnUnstableOneFreesNothingThatAQuorumLacks) {
   Put("not committed at node 2");
   Ask(0, Token(0));
   ReportReserve(0, 0);
+  cluster_.Run(10 * kSecond);
   Ask(0, LoadFailed::kLastRoom);
   EXPECT_GT(DiskBytes(0), 200'000u);
 }
@@ -351,6 +370,8 @@ INSTANTIATE_TEST_SUITE_P(Modes, FreeingSpaceTest,
                          ::testing::Values(Mode::kRaft, Mode::kOrdered));
 INSTANTIATE_TEST_SUITE_P(Raft, FreeingRaftLogTest,
                          ::testing::Values(Mode::kRaft));
+INSTANTIATE_TEST_SUITE_P(Ordered, UnequalCheckpointsTest,
+                         ::testing::Values(Mode::kOrdered));
 INSTANTIATE_TEST_SUITE_P(Ordered, FreeingCheckpointsTest,
                          ::testing::Values(Mode::kOrdered));
 

@@ -25,6 +25,8 @@ namespace {
 // Those of observers' requests lie between.
 constexpr int kOptionalRank = -1;
 constexpr int kMandatoryRank = 64;
+// So long a node without room waits for its latest checkpoint to become stable.
+constexpr Duration kStabilityWait = 10 * kSecond;
 
 // A full disk has reserved room for one checkpoint. If the others have deleted most data since,
 // this node's own may not fit, and would use up the room for theirs.
@@ -124,6 +126,12 @@ void Checkpoints::NoteStateBytes(size_t bytes) {
 }
 
 void Checkpoints::Defer(bool is_deferred) {
+  if (!is_deferred && writer_.is_deferred()) {
+    deferred_since_ = kNever;
+    // Until one is stable again, a lagging member may be unable to catch up.
+    if (forced_index_ > store_.stable() && MayRequest()) requests_.Want();
+  }
+  if (is_deferred) deferred_since_ = std::min(deferred_since_, node_.now);
   writer_.Defer(is_deferred, /*may_give_up=*/rank_ == kOptionalRank &&
                                  !transfer_.IsWriting());
 }
@@ -152,7 +160,8 @@ void Checkpoints::ShedIfFull(Effects& effects) {
   const NodeSet committed = node_.quorums().voters.Where([&](NodeId voter) {
     return voter == node_.self() || node_.peers.CommitIndexOf(voter) >= latest;
   });
-  if (writer_.is_deferred() && committed.size() > 2 * node_.quorums().faults)
+  if (writer_.is_deferred() && node_.now >= deferred_since_ + kStabilityWait &&
+      committed.size() > 2 * node_.quorums().faults)
     forced_index_ = latest;
   // An older one that a peer is downloading would keep all later records on disk.
   store_.Clean(std::max(replicated_index(), forced_index_), node_.now,

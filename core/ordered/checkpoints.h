@@ -16,8 +16,8 @@
 // They broadcast the digest of the state (VOUCH). As in PBFT, a checkpoint is
 // *stable* once 2f + 1 nodes attest it. Then f + 1 correct nodes can send it, so
 // the entries before it may be compacted although some member still lacks them.
-// A node without room for another checkpoint needs only 2f + 1 voters that have committed its
-// latest one's entries: f + 1 correct ones can then take a common checkpoint later.
+// As a last resort, a node without room for another checkpoint compacts what 2f + 1 voters have
+// committed. A lagging member then depends on the common checkpoint that the node requests next.
 //
 // The comparison also detects a local state that is corrupted.
 //
@@ -134,7 +134,7 @@ class Checkpoints {
             pieces_written_, requested_since_, last_request_at_,
             taken_on_request_, applied_at_, requests_, short_until_, sheds_,
             shed_index_, pinned_, pinned_if_shed_, discarded_,
-            next_pinned_if_shed_, forced_index_);
+            next_pinned_if_shed_, forced_index_, deferred_since_);
   }
 
  private:
@@ -186,6 +186,7 @@ class Checkpoints {
   Token pinned_if_shed_;
   // The last checkpoint up to which a full disk has made this node compact, stable or not.
   Index forced_index_ = 0;
+  Time deferred_since_ = kNever;
   // The oldest checkpoint, and whether that index was compacted, at the last discard since then.
   std::pair<Token, bool> discarded_;
   // The checkpoint being written.

@@ -253,12 +253,10 @@ void JoinBesideEchoedAttestations(uint32_t format) {
       }
       return sent.from == 3 && sent.to == kEndpoint;
     });
-    for (int second = 0; second < 40; ++second) {
-      for (const int voter : {0, 1, 2}) {
-        if (second >= 3 * voter)
-          cluster.Inject(3, voter, Tell(Get(), cluster.Id(3, 1)));
-      }
+    for (const int voter : {0, 1, 2}) {
       cluster.Put(0, "heartbeat", "v");
+      cluster.Run(kSecond);
+      cluster.Step(voter, LoadFailed{Token(0), "it takes a local checkpoint"});
       cluster.Run(kSecond);
     }
     group.Start(kEndpoint);
