@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""What clusters of release c7bae6b have stored opens whole, before and after `distdb upgrade`.
+"""What clusters of earlier releases have stored opens whole, before and after `distdb upgrade`.
 
-`released_data_test.py --store=PROGRAM` wrote the archive, with that release's program.
+`released_data_test.py --store RELEASE PROGRAM` wrote each archive, with that release's program.
 """
 
 import base64
@@ -17,10 +17,14 @@ import urllib.request
 from etcd_servers import Distdb
 from launcher import wait_until
 
-ARCHIVE = 'testdata/releases/c7bae6b.tar.xz'
-CLUSTERS = {'raft': (3, 2), 'ordered': (4, 3)}  # Their nodes, and their entry format.
+NODES = {'raft': 3, 'ordered': 4}
+ENTRY_FORMATS = {'c7bae6b': {'raft': 2, 'ordered': 3}, '715b95d': {'raft': 4, 'ordered': 4}}
 KEYS = 40
 LEASE = '9'
+
+
+def archive_of(release):
+    return f'testdata/releases/{release}.tar.xz'
 
 
 def encoded(text):
@@ -35,15 +39,17 @@ def value_of(key, turn):
 class Stored(Distdb):
     """Has the identity and the settings under which the archive was written."""
 
-    def __init__(self, program, mode, unpacks=True):
-        super().__init__(program, CLUSTERS[mode][0], mode=mode)
+    def __init__(self, program, release, mode, unpacks=True):
+        super().__init__(program, NODES[mode], mode=mode)
+        self.release = release
+        self.entry_format = ENTRY_FORMATS[release][mode]
         self.nodes = range(len(self.ports))
         self.unpacks = unpacks
 
     def prepare(self):
         super().prepare()
         edits = {r'cluster_id: .*': 'cluster_id: 7 segment_bytes: 65536 snapshot_log_bytes: 65536',
-                 r'first_entry_format: .*': f'first_entry_format: {CLUSTERS[self.mode][1]}',
+                 r'first_entry_format: .*': f'first_entry_format: {self.entry_format}',
                  r'value_bytes_max: .*': ''}
         for number, key in enumerate(sorted(self.data.glob('**/*.pem')), 1):
             drawn = self.public_key(key)
@@ -56,8 +62,8 @@ class Stored(Distdb):
             for old, new in edits.items():
                 config.write_text(re.sub(old, new, config.read_text()))
         if self.unpacks:
-            subprocess.run(['tar', '-xf', ARCHIVE, '-C', self.data, '--strip-components=1',
-                            self.mode], check=True)
+            subprocess.run(['tar', '-xf', archive_of(self.release), '-C', self.data,
+                            '--strip-components=1', self.mode], check=True)
         for members in self.data.glob('node-*/members'):
             ports = iter([self.base + node + above for node in self.nodes for above in (100, 0)])
             members.write_text(re.sub(r'(?<=127\.0\.0\.1:)\d+',
@@ -90,10 +96,10 @@ class Stored(Distdb):
         self.start_all()
 
 
-def store(program):
-    with tarfile.open(ARCHIVE, 'w:xz') as archive:
-        for mode in CLUSTERS:
-            with Stored(program, mode, unpacks=False) as cluster:
+def store(release, program):
+    with tarfile.open(archive_of(release), 'w:xz') as archive:
+        for mode in NODES:
+            with Stored(program, release, mode, unpacks=False) as cluster:
                 if mode == 'ordered':
                     cluster.operate('grant', 'app', '--nodes=1,2,3,4', '--prefix=')
                 else:
@@ -133,10 +139,10 @@ class ReleasedDataTest(unittest.TestCase):
                 self.assertEqual(cluster.call(node, 'auth/user/get', name='app')['roles'],
                                  ['readers'])
 
-    def check(self, mode):
-        cluster = self.enterContext(Stored('node/distdb', mode))
+    def check(self, release, mode):
+        cluster = self.enterContext(Stored('node/distdb', release, mode))
         self.expect_whole(cluster)
-        self.assertIn(f'entry_format: {CLUSTERS[mode][1]}', cluster.status(0))
+        self.assertIn(f'entry_format: {cluster.entry_format}', cluster.status(0))
 
         # All nodes are killed as soon as one has switched.
         upgrade = subprocess.Popen([cluster.program, 'upgrade', f'--dir={cluster.data}'],
@@ -161,14 +167,20 @@ class ReleasedDataTest(unittest.TestCase):
         self.expect_whole(cluster, KEYS // 2)
 
     def test_mode_raft_with_users(self):
-        self.check('raft')
+        self.check('c7bae6b', 'raft')
 
     def test_mode_ordered_with_a_grant(self):
-        self.check('ordered')
+        self.check('c7bae6b', 'ordered')
+
+    def test_mode_raft_with_values_on_disk(self):
+        self.check('715b95d', 'raft')
+
+    def test_mode_ordered_with_values_on_disk(self):
+        self.check('715b95d', 'ordered')
 
 
 if __name__ == '__main__':
-    if sys.argv[-1].startswith('--store='):
-        store(sys.argv[-1].removeprefix('--store='))
+    if sys.argv[1:2] == ['--store']:
+        store(*sys.argv[2:])
     else:
         unittest.main()
