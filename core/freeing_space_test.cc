@@ -53,6 +53,7 @@ class FreeingSpaceTest : public ::testing::TestWithParam<Mode> {
   testing::Cluster cluster_{4, [](Config& config) {
                               config.mode = GetParam();
                               config.entry_format = kEntryFormat4;
+                              config.snapshot_chunk_bytes = 1024;
                             }};
 };
 
@@ -277,16 +278,69 @@ class UnequalCheckpointsTest : public FreeingSpaceTest {
       Ask(node, LoadFailed::kLastRoom);
       ASSERT_LT(DiskBytes(node), 10'000u) << node;
     }
+    Put("kept");
+  }
+
+  // Without node 0 nothing commits, so only a checkpoint that exists already can help.
+  void ExpectCommonCheckpoint() {
+    cluster_.Crash(0);
+    cluster_.Restart(kDown);
+    cluster_.Run(10 * kSecond);
+    EXPECT_EQ(cluster_.Get(kDown, "k"), "kept");
   }
 };
 
-TEST_P(UnequalCheckpointsTest, ACommonOneFollowsAsSoonAsItFits) {
-  for (int node = 0; node < kDown; ++node) ReportReserve(node, UINT64_MAX);
-  Put("kept");
-  cluster_.Crash(0);
-  cluster_.Restart(kDown);
+TEST_P(UnequalCheckpointsTest, AnIdleClusterTakesACommonOneAsSoonAsItFits) {
   cluster_.Run(10 * kSecond);
-  EXPECT_EQ(cluster_.Get(kDown, "k"), "kept");
+  for (int node = 0; node < kDown; ++node) ReportReserve(node, UINT64_MAX);
+  cluster_.Run(kMillisecond);
+  ExpectCommonCheckpoint();
+}
+
+TEST_P(UnequalCheckpointsTest, ACommonOneFollowsIfNodesGetRoomInTurn) {
+  // A checkpoint of these takes longer than a commit.
+  for (int batch = 0; batch < 5; ++batch) {
+    Write write;
+    for (int i = 0; i < 200; ++i) {
+      write.mutations.push_back({MutationKind::kPut,
+                                 std::to_string(200 * batch + i),
+                                 std::string(300, 'v')});
+    }
+    ASSERT_TRUE(cluster_.Call(0, write).status.ok());
+  }
+  for (int node = 0; node < kDown; ++node) {
+    ReportReserve(node, UINT64_MAX);
+    Put("kept");
+  }
+  cluster_.Run(60 * kSecond);
+  ExpectCommonCheckpoint();
+}
+
+TEST_P(UnequalCheckpointsTest, ACommonOneFollowsIfAWriteWaitedForTheRoom) {
+  for (int node = 0; node < kDown; ++node) {
+    cluster_.FillDisk(node);
+    cluster_.Call(node, Write{{{MutationKind::kPut, "other", "v"}}},
+                  10 * kMillisecond);
+  }
+  for (int node = 0; node < kDown; ++node) ReportReserve(node, UINT64_MAX);
+  for (int node = 0; node < kDown; ++node) cluster_.EmptyDisk(node);
+  cluster_.Run(60 * kSecond);
+  ExpectCommonCheckpoint();
+}
+
+TEST_P(UnequalCheckpointsTest,
+       ARequestIsRepeatedEverMoreRarelyUntilItSucceeds) {
+  const uint64_t before = Snapshots(0);
+  ReportReserve(0, UINT64_MAX);
+  cluster_.Run(600 * kSecond);
+  EXPECT_GT(Snapshots(0), before + 1);
+  EXPECT_LE(Snapshots(0), before + 7);
+  for (const int node : {1, 2}) ReportReserve(node, UINT64_MAX);
+  cluster_.Run(60 * kSecond);
+  const uint64_t after = Snapshots(0);
+  cluster_.Run(1200 * kSecond);
+  EXPECT_EQ(Snapshots(0), after);
+  ExpectCommonCheckpoint();
 }
 
 TEST_P(UnequalCheckpointsTest, AfterRestartsAMemberGetsOneWhileWritesGoOn) {
@@ -295,7 +349,6 @@ TEST_P(UnequalCheckpointsTest, AfterRestartsAMemberGetsOneWhileWritesGoOn) {
     cluster_.Restart(node);
     cluster_.Run(15 * kSecond);
   }
-  Put("kept");
   cluster_.Restart(kDown);
   const Time deadline = cluster_.now() + 60 * kSecond;
   while (cluster_.Get(kDown, "k") != "kept") {

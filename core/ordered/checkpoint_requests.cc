@@ -10,6 +10,7 @@ namespace distdb::ordered {
 namespace {
 
 constexpr Timestamp kRequestTimestamp(1);
+constexpr Duration kFirstPause = 10 * kSecond;
 
 }  // namespace
 
@@ -23,6 +24,12 @@ bool CheckpointRequests::Spend(int burst, Time& refilled_at) const {
   if (next > node_.now + burst * kPeriod) return false;
   refilled_at = next;
   return true;
+}
+
+void CheckpointRequests::WantAndBackOff() {
+  Want();
+  paused_since_ = node_.now;
+  pause_ = std::max(kFirstPause, 2 * pause_);
 }
 
 void CheckpointRequests::MaybePropose(Effects& effects) {

@@ -31,13 +31,19 @@ class CheckpointRequests {
       : node_(node), proposer_(*proposer) {}
 
   void Want() { is_wanted_ = true; }
+  // For a request that is repeated until it succeeds, since busy or full nodes skip it. The pause
+  // before RetryAt() doubles each time, and counts from the end of the last checkpoint.
+  void WantAndBackOff();
+  Time RetryAt() const { return paused_since_ + pause_; }
+  void NoteCheckpoint() { paused_since_ = node_.now; }
+  void ResetBackoff() { pause_ = 0; }
   // Proposes the request that is wanted, if there is room for it.
   void MaybePropose(Effects& effects);
   // Returns whether this entry is a request within its origin's budget.
   bool NoteApplied(const Entry& entry);
 
   void Fields(auto& archive) {
-    archive(is_wanted_, own_refilled_at_, refilled_at_);
+    archive(is_wanted_, paused_since_, pause_, own_refilled_at_, refilled_at_);
   }
 
  private:
@@ -47,6 +53,8 @@ class CheckpointRequests {
   const NodeState& node_;
   Proposer& proposer_;
   bool is_wanted_ = false;
+  Time paused_since_;
+  Duration pause_ = 0;
   // When the budgets are full again: for proposing requests, and for honouring those of each voter.
   Time own_refilled_at_;
   std::map<NodeId, Time> refilled_at_;

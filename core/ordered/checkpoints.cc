@@ -126,12 +126,7 @@ void Checkpoints::NoteStateBytes(size_t bytes) {
 }
 
 void Checkpoints::Defer(bool is_deferred) {
-  if (!is_deferred && writer_.is_deferred()) {
-    deferred_since_ = kNever;
-    // Until one is stable again, a lagging member may be unable to catch up.
-    if (forced_index_ > store_.stable() && MayRequest()) requests_.Want();
-  }
-  if (is_deferred) deferred_since_ = std::min(deferred_since_, node_.now);
+  deferred_since_ = is_deferred ? std::min(deferred_since_, node_.now) : kNever;
   writer_.Defer(is_deferred, /*may_give_up=*/rank_ == kOptionalRank &&
                                  !transfer_.IsWriting());
 }
@@ -140,6 +135,15 @@ bool Checkpoints::MayRequest() const {
   // A full disk takes no request, and a node whose disk is full may be the one that lags.
   return node_.HasProtocol2() && node_.configuration.IsVoter() &&
          node_.CanVote() && !node_.wal.journal().full();
+}
+
+Time Checkpoints::NextDeadline() const {
+  // A node that is about to write a checkpoint would skip its own request.
+  const bool is_idle = writer_.MayBegin() && !is_due_ && !writer_.IsOverdue();
+  return OwesCommonCheckpoint() && is_idle && !writer_.is_deferred() &&
+                 MayRequest()
+             ? requests_.RetryAt()
+             : kNever;
 }
 
 void Checkpoints::FreeSpace(bool is_short) {
@@ -175,6 +179,8 @@ void Checkpoints::ShedIfFull(Effects& effects) {
 }
 
 void Checkpoints::MaybeStart(Effects& effects) {
+  if (!OwesCommonCheckpoint()) requests_.ResetBackoff();
+  if (node_.now >= NextDeadline()) requests_.WantAndBackOff();
   requests_.MaybePropose(effects);
   if (rank_ == kOptionalRank && !transfer_.IsWriting() &&
       PrefersTransfer(node_, attestations_))
@@ -274,6 +280,7 @@ bool Checkpoints::NoteDurable(const Record& record) {
   const bool is_complete = writer_.Finish(record);
   Track(record);
   if (is_complete) {
+    requests_.NoteCheckpoint();
     shed_index_ = sheds_ ? latest_index() : 0;
     pinned_ = compactor_.pinned();
     pinned_if_shed_ = next_pinned_if_shed_;

@@ -17,7 +17,8 @@
 // *stable* once 2f + 1 nodes attest it. Then f + 1 correct nodes can send it, so
 // the entries before it may be compacted although some member still lacks them.
 // As a last resort, a node without room for another checkpoint compacts what 2f + 1 voters have
-// committed. A lagging member then depends on the common checkpoint that the node requests next.
+// committed. A lagging member then depends on a common checkpoint, which the node requests until
+// one is stable.
 //
 // The comparison also detects a local state that is corrupted.
 //
@@ -90,6 +91,8 @@ class Checkpoints {
   // The index of the last mandatory one among the committed entries that are not applied, or 0.
   Index LastMandatory() const;
   void MaybeStart(Effects& effects);
+  // When MaybeStart will request a common checkpoint that this node owes.
+  Time NextDeadline() const;
   // Writes the next part of a downloaded checkpoint.
   void WriteDownload(Effects& effects);
   // Replica supplies the store's entries through these; see replicator.h.
@@ -155,6 +158,10 @@ class Checkpoints {
   // A node that is short of space may compact up to here.
   Index CoveredIndex() const {
     return std::max(store_.stable(), forced_index_);
+  }
+  // Whether a member may lack entries that this node has compacted past its stable checkpoint.
+  bool OwesCommonCheckpoint() const {
+    return forced_index_ > std::max(store_.stable(), replicated_index());
   }
   Index latest_index() const { return empty() ? 0 : store_.all().back().index; }
   bool IsLatestUnstable() const { return store_.stable() < latest_index(); }

@@ -698,7 +698,8 @@ Time Engine::NextDeadline() const {
                 monitor_.NextDeadline(), proposer_.NextDeadline(),
                 readmission_.NextDeadline(), reconfiguration_.NextDeadline(),
                 read_fallback_.NextDeadline(), fetcher_.NextDeadline(),
-                ReadRoundAt(), CatchUpAt(), retransmit_at_}));
+                checkpoints_.NextDeadline(), ReadRoundAt(), CatchUpAt(),
+                retransmit_at_}));
 }
 
 // --- Queries ---
