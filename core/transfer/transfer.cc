@@ -343,7 +343,12 @@ Payload Transfer::HandleAnswer(NodeId from, const Message& message,
   }
   RangeReply& answer = inquiry_.answers[from];
   if (answer.positions.size() == static_cast<size_t>(config_.nodes)) {
-    positions_[from] = std::move(answer.positions);
+    // Under load, a peer soon collects the instances whose positions it has told.
+    std::vector<uint64_t>& known = positions_[from];
+    known.resize(answer.positions.size(), kNoPosition);
+    for (size_t i = 0; i < known.size(); ++i) {
+      if (answer.positions[i] != kNoPosition) known[i] = answer.positions[i];
+    }
   }
   keys_told_ = answer.keys;
   return Consider(store, streams, effects);

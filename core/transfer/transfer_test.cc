@@ -15,6 +15,7 @@
 #include "core/store/entry_codec.h"
 #include "core/store/hybrid_clock.h"
 #include "core/testing/cluster.h"
+#include "core/transfer/collected.h"
 #include "core/transfer/range.h"
 #include "core/transfer/topic.h"
 #include "core/transfer/vote_recovery.h"
@@ -53,6 +54,18 @@ void ExpectSameWatermarks(Cluster& cluster, int a, int b) {
     EXPECT_EQ(cluster.replica(a).Watermark(origin),
               cluster.replica(b).Watermark(origin));
   }
+}
+
+// Does nothing to another message than the answer to a state transfer's question.
+void EditPositions(InFlight& sent,
+                   const std::function<void(std::vector<uint64_t>&)>& edit) {
+  std::pair<transfer::RangeReply, transfer::Collected> answer;
+  if (sent.message.kind != MessageKind::kCompared ||
+      !ReadAll(sent.message.payload.bytes(), answer) ||
+      answer.first.positions.empty())
+    return;
+  edit(answer.first.positions);
+  sent.message.payload = ToPayload(answer);
 }
 
 TEST(TransferTest, ANodeWithAnEmptyDiskGetsAllBack) {
@@ -546,14 +559,13 @@ TEST(TransferTest, ALiarThatIsSoonerThanOthersDoesNotHoldItUp) {
   Cluster cluster(4);
   for (int i = 0; i < 100; ++i) cluster.Put(i % 4, Key(i), "v");
   cluster.Run();
-  cluster.EditSent([](InFlight& sent) {
-    transfer::RangeReply answer;
-    if (sent.from != 1 || sent.message.kind != MessageKind::kCompared ||
-        !ReadAll(sent.message.payload.bytes(), answer)) {
-      return;
-    }
-    for (uint64_t& position : answer.positions) ++position;
-    sent.message.payload = ToPayload(answer);
+  int lied = 0;
+  cluster.EditSent([&](InFlight& sent) {
+    if (sent.from != 1) return;
+    EditPositions(sent, [&](std::vector<uint64_t>& positions) {
+      for (uint64_t& position : positions) ++position;
+      ++lied;
+    });
   });
   std::set<Seq> questions;
   cluster.DropWhere([&](const InFlight& sent) {
@@ -564,6 +576,31 @@ TEST(TransferTest, ALiarThatIsSoonerThanOthersDoesNotHoldItUp) {
   cluster.Run(20 * kSecond);
   ExpectSameStore(cluster, 0, 3);
   ExpectSameWatermarks(cluster, 0, 3);
+  EXPECT_GT(lied, 0);
+}
+
+// Under load, peers collect the instances at the floor long before the comparison ends.
+TEST(TransferTest, APositionStaysKnownAfterThePeersHaveForgottenIt) {
+  for (int idle = 0; idle < 4; ++idle) {
+    Cluster cluster(4,
+                    [](Config& config) { config.snapshot_chunk_bytes = 200; });
+    for (int i = 0; i < 100; ++i)
+      cluster.Put((idle + 1 + i % 3) % 4, Key(i), "v");
+    cluster.Run();
+    std::set<int> have_answered;
+    cluster.EditSent([&](InFlight& sent) {
+      EditPositions(sent, [&](std::vector<uint64_t>& positions) {
+        positions[idle] = transfer::kNoPosition;
+        if (!have_answered.insert(sent.from).second)
+          std::ranges::fill(positions, transfer::kNoPosition);
+      });
+    });
+    LoseDiskAndRestart(cluster, 3);
+    cluster.Run(20 * kSecond);
+    EXPECT_GE(have_answered.size(), 2u);
+    ExpectSameStore(cluster, 0, 3);
+    ExpectSameWatermarks(cluster, 0, 3);
+  }
 }
 
 // A liar has taken all clocks to their end. Who has skipped its write goes on from
