@@ -1,5 +1,6 @@
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/hello.h"
@@ -215,6 +216,26 @@ TEST_P(ReplicaExpiryTest, ANodeThatStartsWithAWrongClockThrowsNothingAway) {
   cluster_.Run(20 * kSecond);
   EXPECT_EQ(ValueAt(3), "v");
   EXPECT_EQ(cluster_.replica(3).scrub().corrected(), 0u);
+}
+
+TEST_P(ReplicaExpiryTest,
+       AStartThrowsNothingAwayIfHalfOfTheKnownClocksAreWrong) {
+  // The first half of them has wrong clocks, and the nodes after them are down.
+  for (const auto& [nodes, known] :
+       {std::pair(3, 2), {4, 4}, {7, 4}, {10, 6}}) {
+    Cluster cluster(nodes, [](Config& config) { config.mode = GetParam(); });
+    const Write write{
+        {{MutationKind::kPut, "k", "v", {Expiry::Kind::kIn, 300'000}}}};
+    ASSERT_TRUE(cluster.Call(0, write).status.ok());
+    for (int node = 0; node < nodes; ++node) cluster.Crash(node);
+    for (int node = 0; node < known; ++node) {
+      if (node < known / 2) cluster.ShiftClock(node, kHour);
+      cluster.Restart(node);
+    }
+    cluster.Run(20 * kSecond);
+    EXPECT_FALSE(cluster.replica(0).store().entries().Find("k")->deleted)
+        << nodes;
+  }
 }
 
 TEST_P(ReplicaExpiryTest, AnEmptiedNodeGetsItWithItsEnd) {

@@ -74,7 +74,7 @@ Time ExpiryScheduler::NextDeletion() const {
   const Time due = time_.now() + WaitFor(store_.next_expiry() +
                                          Store::kBuriedAfter - store_.time());
   // A wrong clock must not delete keys that are still valid.
-  return time_.clocks().HasMiddle() ? due : std::max(due, not_before_);
+  return time_.clocks().MajorityAgrees() ? due : std::max(due, not_before_);
 }
 
 Time ExpiryScheduler::NextLeaseProposal() const {

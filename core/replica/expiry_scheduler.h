@@ -45,7 +45,7 @@ class ExpiryScheduler {
 
   // In modes without one log, the store follows the wall clock.
   void NoteWallTime() {
-    // If no peer reports its clock, the local one is trusted after this long.
+    // If no majority of the clocks agrees, keys are deleted anyway after this long.
     constexpr Duration kClockWait = 60 * kSecond;
     store_.TellTime(time_.wall_now().value() / kMillisecond);
     if (not_before_ == Time()) not_before_ = time_.now() + kClockWait;
