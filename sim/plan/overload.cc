@@ -50,9 +50,17 @@ Duration TimePerWrite(const Plan& plan) {
 
 Duration RecoveryBound(const Plan& plan) {
   const Config& config = plan.config;
+  const Overload& overload = plan.overload;
+  // In mode broadcast a node's peers commit at its full capacity while it is away. It has only what
+  // the steady load leaves to catch up on that burst.
+  const Duration backlog =
+      config.mode == Mode::kBroadcast && !plan.actions.empty()
+          ? overload.burst_time * 100 /
+                std::max(100 - Duration{overload.steady_percent}, Duration{1})
+          : 0;
   // The clients of the fault phase use up their attempts, the longest backoff ends, and
   // each faulty node and one more may have to be replaced as the leader.
-  return (1 + Duration{plan.overload.retries}) * config.request_timeout +
+  return backlog + (1 + Duration{overload.retries}) * config.request_timeout +
          config.resend_interval_max +
          (FaultBudget(config) + 1) * 4 * config.raft.election_timeout;
 }
