@@ -17,6 +17,8 @@ namespace {
 // Payloads that answer one request of a peer that catches up.
 constexpr int kChunkPayloadsMax = 64;
 constexpr size_t kChunkBytesMax = 1024 * 1024;
+// After so many resend intervals without a payload from the source, the next peer is asked.
+constexpr int kSourcePatience = 5;
 
 // How far beyond the gapless prefix a payload is taken in: as far as the largest
 // window of mode bracha. A node that catches up is that far behind at most as it
@@ -93,6 +95,7 @@ void Broadcast::HandleTick(Time now, Effects& effects) {
   now_ = now;
   journal_.HandleTick(now, effects);
   if (now >= tell_at_) TellApplied(effects);
+  if (has_waiting_pulls_ && now >= SourceEndsAt()) ResumePulls(effects);
 }
 
 void Broadcast::HandleMessage(NodeId from, const Message& message,
@@ -147,6 +150,7 @@ void Broadcast::HandleSend(NodeId from, const Message& message,
   }
   // Also if another peer's copy came first: that peer may have no more.
   const Sync& sync = syncs_[from.value()][id.origin.value()];
+  if (from == source_ && id.seq <= sync.end) source_heard_at_ = now_;
   if (sync.overtaken && stream.received >= sync.pulled &&
       stream.received < sync.end) {
     Pull(from, id.origin, effects);
@@ -194,8 +198,37 @@ void Broadcast::HandleWatermark(NodeId from, const InstanceId& id,
   Pull(from, id.origin, effects);
 }
 
+Time Broadcast::SourceEndsAt() const {
+  if (!peers_[source_.value()].up) return now_;
+  for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+    if (syncs_[source_.value()][origin.value()].end >
+        streams_[origin.value()].received) {
+      return std::max(
+          now_, source_heard_at_ + kSourcePatience * config_.resend_interval);
+    }
+  }
+  return now_;
+}
+
+void Broadcast::ResumePulls(Effects& effects) {
+  has_waiting_pulls_ = false;
+  for (const NodeId peer : others_) {
+    for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
+      if (peers_[peer.value()].up && syncs_[peer.value()][origin.value()].waits)
+        Pull(peer, origin, effects);
+    }
+  }
+}
+
 void Broadcast::Pull(NodeId from, NodeId origin, Effects& effects) {
+  if (now_ >= SourceEndsAt()) {
+    source_ = from;
+    source_heard_at_ = now_;
+  }
   Sync& sync = syncs_[from.value()][origin.value()];
+  sync.waits = from != source_;
+  has_waiting_pulls_ |= sync.waits;
+  if (sync.waits) return;
   sync.pulled = StreamOf(origin).received + 1;
   sync.pulled_at = now_;
   sync.overtaken = false;
@@ -347,7 +380,7 @@ void Broadcast::Load(FieldReader& reader) {
   reader(*this);
   const size_t nodes = static_cast<size_t>(config_.nodes);
   bool fits = streams_.size() == nodes && peers_.size() == nodes &&
-              syncs_.size() == nodes &&
+              syncs_.size() == nodes && source_.value() < nodes &&
               (skip_.empty() || skip_.size() == nodes);
   for (const PeerView& peer : peers_) {
     fits = fits && peer.watermarks.size() == nodes &&

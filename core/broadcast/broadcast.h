@@ -6,6 +6,7 @@
 // lost message is missing until the next synchronization. When a channel opens,
 // the two ends tell each other how far they have come, and the one behind asks
 // for the rest up to there, in chunks, from that one peer, which it believes.
+// It asks one peer at a time, its *source*, or every peer would send it the same.
 //
 // Payloads are applied as they come, which may be out of order. The watermark
 // of a stream is its gapless applied prefix, and synchronization starts there.
@@ -103,7 +104,8 @@ class Broadcast final : public Replicator {
 
   Time NextDeadline() const override {
     const Time goes_on_at = HasRoom() ? kNever : goes_on_at_;
-    return std::min({journal_.NextDeadline(), tell_at_, goes_on_at});
+    return std::min({journal_.NextDeadline(), tell_at_, goes_on_at,
+                     has_waiting_pulls_ ? SourceEndsAt() : kNever});
   }
   Seq Watermark(NodeId origin) const override;
   PeerView View(NodeId peer) const override;
@@ -123,7 +125,8 @@ class Broadcast final : public Replicator {
   void Fields(Archive& archive) {
     archive(now_, streams_, peers_, strangers_, syncs_, next_own_, journal_,
             held_bytes_, tell_at_, snapshots_, snapshot_needs_, process_,
-            own_end_, goes_on_at_, skip_, skip_snapshot_);
+            own_end_, goes_on_at_, skip_, skip_snapshot_, source_,
+            source_heard_at_, has_waiting_pulls_);
   }
 
  private:
@@ -164,10 +167,11 @@ class Broadcast final : public Replicator {
     Time pulled_at;  // and when.
     // Whether the word that ends an answer has come before what it is about.
     bool overtaken = false;
+    bool waits = false;  // It is to be asked once another peer is done.
 
     template <typename Archive>
     void Fields(Archive& archive) {
-      archive(began, end, pulled, pulled_at, overtaken);
+      archive(began, end, pulled, pulled_at, overtaken, waits);
     }
   };
 
@@ -180,8 +184,11 @@ class Broadcast final : public Replicator {
   void HandleWatermark(NodeId from, const InstanceId& id, Effects& effects);
   // `from` has more than this node can take in before what it lacks.
   void HandleTooFar(NodeId from, const InstanceId& id, Effects& effects);
-  // Asks `from` for what is missing here.
+  // Asks `from` for what is missing here, as soon as no other peer is the source.
   void Pull(NodeId from, NodeId origin, Effects& effects);
+  void ResumePulls(Effects& effects);
+  // When another peer may become the source, unless this one sends more. Not before now.
+  Time SourceEndsAt() const;
   // Sends the next chunk from `id.seq` on, and then the own watermark, so that
   // the peer asks for more.
   void HandlePull(NodeId from, const InstanceId& id, Effects& effects);
@@ -224,6 +231,9 @@ class Broadcast final : public Replicator {
   std::vector<PeerView> peers_;           // By node.
   NodeSet strangers_;                     // See Replicator::Strangers.
   std::vector<std::vector<Sync>> syncs_;  // By node and origin.
+  NodeId source_;
+  Time source_heard_at_;
+  bool has_waiting_pulls_ = false;
   Seq next_own_{1};
   Journal journal_;
   size_t held_bytes_ = 0;  // Of all streams' payloads.

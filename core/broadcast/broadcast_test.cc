@@ -130,6 +130,36 @@ TEST(BroadcastTest, ANodeThatStartsSynchronizesFromAPeer) {
   EXPECT_EQ(cluster.replica(2).Watermark(NodeId(1)), Seq(kWrites / 2));
 }
 
+// Node 0 misses `writes` writes of the others. Returns how many payloads it then gets. The first
+// `silent` peers lose theirs.
+int CatchUp(int nodes, int writes, int silent) {
+  Cluster cluster(nodes, InBroadcastMode);
+  cluster.Settle();
+  cluster.Crash(0);
+  for (int i = 0; i < writes; ++i) {
+    cluster.Put(1 + i % (nodes - 1), "k" + std::to_string(i), "v");
+    cluster.Settle();
+  }
+  int payloads = 0;
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.message.kind == MessageKind::kCompare) return true;
+    if (sent.message.kind != MessageKind::kSend) return false;
+    payloads += sent.from > silent ? 1 : 0;
+    return sent.from <= silent;
+  });
+  cluster.Restart(0);
+  cluster.Run();
+  EXPECT_EQ(std::ssize(cluster.replica(0).store().entries()), writes);
+  return payloads;
+}
+
+TEST(BroadcastTest, ANodeGetsWhatItHasMissedOnceWhicheverPeersAnswer) {
+  for (const int nodes : {3, 7}) {
+    for (int silent = 0; silent < nodes - 1; ++silent)
+      EXPECT_EQ(CatchUp(nodes, 600, silent), 600) << nodes << " " << silent;
+  }
+}
+
 TEST(BroadcastTest, WatermarksThatOvertakeThePayloadsAskForThemOnce) {
   Cluster cluster(2, InBroadcastMode);
   cluster.Settle();
@@ -196,12 +226,31 @@ TEST(BroadcastTest, ANodeGoesOnSynchronizingAfterAChunkThatItHasAlready) {
     return true;
   });
   cluster.Restart(2);
-  cluster.Settle();
+  cluster.Run(600 * kMillisecond);  // Node 0 is no longer the source.
   ASSERT_EQ(cluster.replica(2).Watermark(NodeId(0)), Seq(64));
   cluster.DropWhere(nullptr);
   cluster.network().assign(late.begin(), late.end());
   cluster.Settle();
   EXPECT_EQ(cluster.replica(2).Watermark(NodeId(0)), Seq(kWrites));
+}
+
+TEST(BroadcastTest, ARestartDoesNotWaitLongerForWhatAFullPeerHasNotApplied) {
+  for (const int writes : {1, 10, 200}) {
+    Cluster cluster(4, InBroadcastMode);
+    cluster.Run();
+    cluster.FillDisk(2);
+    cluster.Crash(3);
+    for (int i = 0; i < writes; ++i) {
+      cluster.Put(0, "k", "old");
+      cluster.Settle();
+    }
+    cluster.Crash(0);
+    cluster.Restart(0);
+    cluster.Run(kSecond);
+    cluster.Put(0, "k", "new");
+    cluster.Settle();
+    EXPECT_EQ(cluster.Get(1, "k"), "new") << writes;
+  }
 }
 
 TEST(BroadcastTest, WhatWasAnsweredSurvivesACrash) {
