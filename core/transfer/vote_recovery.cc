@@ -235,7 +235,9 @@ void VoteRecovery::Conclude(Streams& streams) {
   }
   // Too few have something earlier.
   const Seq next = told[most];
-  if (next > told.front()) return AskFrom(next);
+  // A peer that lags may hold any number of the proposals that this node still has.
+  if (next > told.front() || next < streams.NextOwn())
+    return AskFrom(std::max(next, streams.NextOwn()));
   for (const auto& [peer, known] : answers_) {
     if (known.seq != next || !known.payload.has_value()) continue;
     const auto votes = std::count_if(
