@@ -253,6 +253,25 @@ TEST(BroadcastTest, ARestartDoesNotWaitLongerForWhatAFullPeerHasNotApplied) {
   }
 }
 
+TEST(BroadcastTest, ASkippedWriteGivesWayToANewerOneWhoseWatermarkWasLost) {
+  for (const bool origin_dies : {false, true}) {
+    Cluster cluster(3, InBroadcastMode);
+    cluster.Put(0, "k", "first");
+    cluster.Run();
+    cluster.DropWhere([](const InFlight& sent) { return sent.to == 0; });
+    for (const int origin : {1, 2}) {
+      cluster.Put(origin, "k", std::to_string(origin));
+      cluster.Run(kSecond);
+    }
+    if (origin_dies) cluster.Crash(2);
+    cluster.DropWhere(nullptr);
+    cluster.Put(1, "other", "v");
+    cluster.Run(60 * kSecond);
+    ASSERT_EQ(cluster.replica(0).Watermark(NodeId(1)), Seq(2));
+    EXPECT_EQ(cluster.Get(0, "k"), "2") << origin_dies;
+  }
+}
+
 TEST(BroadcastTest, WhatWasAnsweredSurvivesACrash) {
   Cluster cluster(2, InBroadcastMode);
   cluster.Put(0, "k", "v");

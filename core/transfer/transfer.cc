@@ -482,13 +482,22 @@ bool Transfer::LacksPosition(const Streams& streams) const {
   return false;
 }
 
+bool Transfer::HasGivenUp() const {
+  return is_best_effort_ && vain_checks_ > kVainChecks;
+}
+
 void Transfer::End(Streams& streams, Effects& effects) {
   if (phase_ == Phase::kChecking) {
     Forget();
     vain_checks_ = doubts_.empty() ? 0 : vain_checks_ + 1;
-    if (is_best_effort_ && vain_checks_ > kVainChecks) {
+    if (HasGivenUp()) {
       // Who had what was named is gone with it.
       doubts_ = Doubts(proof_, config_.waiting_reads_bytes_max);
+    }
+    // A peer may have the newer write. It repeats a lost watermark only in answer to a HELLO.
+    if (is_best_effort_ && !doubts_.empty()) {
+      effects.send.push_back(
+          {others_, Tell(Hello{Hello::Meaning::kAsksWhoKnows})});
     }
     phase_ = Phase::kWatching;
     deadline_ = now_ + kPatience * config_.resend_interval;

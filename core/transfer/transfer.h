@@ -165,6 +165,9 @@ class Transfer {
   bool IsWhole() const { return doubts_.empty() && begun_.empty(); }
   // Of which keys the store may have less than this node has told to have.
   const Doubts& doubts() const { return doubts_; }
+  // In mode broadcast: whether the last check has stopped waiting for writes that no peer supplies.
+  // The store then keeps older values than the skipped writes had.
+  bool HasGivenUp() const;
   // The same for peers. What there are records of is more than this node has told.
   const Doubts& DoubtsOfTold() const {
     return has_records_ ? no_doubts_ : doubts_;

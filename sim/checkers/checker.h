@@ -97,7 +97,7 @@ class Checker : public Observer {
  protected:
   const Population& population() const { return population_; }
   void Report(Violation violation) { verdict_->Report(std::move(violation)); }
-  // It could not look at everything in reasonable time.
+  // It could not look at everything, or not in reasonable time.
   void GiveUp() { verdict_->GiveUp(); }
   // See Verdict::Defer.
   void Defer(Property property, Time at, NodeId node, const std::string& what) {

@@ -220,6 +220,7 @@ void TrueReplies::TellTime(NodeId node) {
   const Replica* const replica =
       find_replica_ == nullptr ? nullptr : find_replica_(node);
   if (replica == nullptr) return;
+  is_write_lost_ = is_write_lost_ || replica->transfer().HasGivenUp();
   nodes_[node.value()].store.TellTime(
       std::max<int64_t>(replica->wall_now().value(), 0) / kMillisecond);
 }
@@ -390,6 +391,7 @@ void TrueReplies::OnReply(Time at, NodeId id, const Reply& reply) {
   }
   const std::string wrong = Compare(node, whole);
   if (wrong.empty()) return;
+  if (is_write_lost_) return GiveUp();
   Report({.property = Property::kTrueReplies,
           .at = at,
           .nodes = NodeSet::Of(id),

@@ -13,6 +13,8 @@
 //
 // A node that has taken the state of its peers may hold writes that it is yet to deliver.
 // Of the keys in these, answers are not compared until it has delivered them.
+// In mode broadcast such a write may be lost for good. Once a node has stopped waiting for one, the
+// checker gives up, since that node's older values may spread.
 
 #ifndef DISTDB_SIM_CHECKERS_TRUE_REPLIES_H_
 #define DISTDB_SIM_CHECKERS_TRUE_REPLIES_H_
@@ -133,6 +135,7 @@ class TrueReplies : public Checker {
   const FindReplica find_replica_;
   std::vector<Node> nodes_;
   uint64_t writes_ = 0;
+  bool is_write_lost_ = false;
   // These keep their memory.
   PlainBatch batch_;
   std::vector<bool> existed_;

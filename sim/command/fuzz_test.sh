@@ -16,9 +16,12 @@ done
 cmp "$scratch/1" "$scratch/3"
 
 echo "== no false alarm: naive nodes answer from a transferred state, or a clock goes back"
-for seed in 1085 7000487 7009554; do
+for seed in 1085 7000487 7009554 66318087; do
   "$sim" replay --mode=broadcast --seed=$seed | tail -n 1 | grep -q 'result=held$'
 done
+
+echo "== no false alarm: a naive node catches up on a burst at its full capacity"
+"$sim" replay --mode=broadcast --seed=66031135 | tail -n 1 | grep -q 'result=held$'
 
 echo "== no false alarm: tampering does not drown a run in the answers to its own lies"
 "$sim" replay --mode=bracha --tamper --seed=6114 | tail -n 1 | grep -q 'result=held$'

@@ -180,8 +180,8 @@ int ReplaySeed(const Flags& flags) {
     Print(explanation);
   } else if (result.gave_up) {
     Print(
-        "given up: the search for a linearization took too long, so a "
-        "violation of Linearizability may have been missed\n");
+        "given up: the search for a linearization took too long, or the "
+        "right reply was unknown, so a wrong reply may have been missed\n");
   }
   if (result.known.has_value()) {
     Print(absl::StrCat("known limit: ", result.known->what,

@@ -104,8 +104,8 @@ void PrintCoverage(const Results& results, std::FILE* out) {
          "collection of retained payloads");
   if (results.gave_up == 0) return;
   tell("given up", results.gave_up,
-       "the search for a linearization took too long, so a violation of "
-       "Linearizability may have been missed");
+       "the search for a linearization took too long, or the right reply was "
+       "unknown, so a wrong reply may have been missed");
 }
 
 }  // namespace

@@ -30,7 +30,7 @@ struct RunResult {
   // Writes after the healing that were refused for good, with a reason
   // (checkers/liveness.h).
   uint64_t excused = 0;
-  // Whether a search for an order of all requests took too long and was given up.
+  // Whether a checker could not judge some reply; see Checker::GiveUp.
   bool gave_up = false;
   PropertySet checked = {};
   // A violation of a known limit (checkers/claims.h). It does not fail the run.
