@@ -37,6 +37,8 @@ Broadcast::Broadcast(const Config& config, WellFormed well_formed)
              PeerView{.watermarks = std::vector<Seq>(config.nodes)}),
       strangers_(others_),
       syncs_(config.nodes, std::vector<Sync>(config.nodes)),
+      sources_(config.nodes, config.self),
+      heard_at_(config.nodes),
       journal_(config.resend_interval),
       snapshots_(config, &journal_) {}
 
@@ -95,7 +97,7 @@ void Broadcast::HandleTick(Time now, Effects& effects) {
   now_ = now;
   journal_.HandleTick(now, effects);
   if (now >= tell_at_) TellApplied(effects);
-  if (has_waiting_pulls_ && now >= SourceEndsAt()) ResumePulls(effects);
+  ResumePulls(effects);
 }
 
 void Broadcast::HandleMessage(NodeId from, const Message& message,
@@ -150,7 +152,7 @@ void Broadcast::HandleSend(NodeId from, const Message& message,
   }
   // Also if another peer's copy came first: that peer may have no more.
   const Sync& sync = syncs_[from.value()][id.origin.value()];
-  if (from == source_ && id.seq <= sync.end) source_heard_at_ = now_;
+  if (id.seq <= sync.end) heard_at_[from.value()] = now_;
   if (sync.overtaken && stream.received >= sync.pulled &&
       stream.received < sync.end) {
     Pull(from, id.origin, effects);
@@ -198,37 +200,47 @@ void Broadcast::HandleWatermark(NodeId from, const InstanceId& id,
   Pull(from, id.origin, effects);
 }
 
-Time Broadcast::SourceEndsAt() const {
-  if (!peers_[source_.value()].up) return now_;
-  for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
-    if (syncs_[source_.value()][origin.value()].end >
-        streams_[origin.value()].received) {
-      return std::max(
-          now_, source_heard_at_ + kSourcePatience * config_.resend_interval);
-    }
-  }
-  return now_;
+Time Broadcast::SourceEndsAt(NodeId origin) const {
+  const size_t source = sources_[origin.value()].value();
+  if (!peers_[source].up ||
+      syncs_[source][origin.value()].end <= streams_[origin.value()].received)
+    return now_;
+  // Its payloads of other streams count too, since they share the channel.
+  return std::max(
+      now_, heard_at_[source] + kSourcePatience * config_.resend_interval);
+}
+
+Time Broadcast::NextDeadline() const {
+  Time deadline = std::min(
+      {journal_.NextDeadline(), tell_at_, HasRoom() ? kNever : goes_on_at_});
+  for (const NodeId origin : waiting_streams_)
+    deadline = std::min(deadline, SourceEndsAt(origin));
+  return deadline;
 }
 
 void Broadcast::ResumePulls(Effects& effects) {
-  has_waiting_pulls_ = false;
-  for (const NodeId peer : others_) {
-    for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
-      if (peers_[peer.value()].up && syncs_[peer.value()][origin.value()].waits)
-        Pull(peer, origin, effects);
+  const auto nodes = static_cast<uint32_t>(config_.nodes);
+  for (const NodeId origin : NodeSet(waiting_streams_)) {
+    if (now_ < SourceEndsAt(origin)) continue;
+    waiting_streams_.Erase(origin);
+    const uint32_t last = sources_[origin.value()].value();
+    for (uint32_t i = 1; i < nodes; ++i) {
+      const uint32_t peer = (last + i) % nodes;
+      if (peers_[peer].up && syncs_[peer][origin.value()].waits)
+        Pull(NodeId(peer), origin, effects);
     }
   }
 }
 
 void Broadcast::Pull(NodeId from, NodeId origin, Effects& effects) {
-  if (now_ >= SourceEndsAt()) {
-    source_ = from;
-    source_heard_at_ = now_;
+  NodeId& source = sources_[origin.value()];
+  if (now_ >= SourceEndsAt(origin)) {
+    source = from;
+    heard_at_[from.value()] = now_;
   }
   Sync& sync = syncs_[from.value()][origin.value()];
-  sync.waits = from != source_;
-  has_waiting_pulls_ |= sync.waits;
-  if (sync.waits) return;
+  sync.waits = from != source;
+  if (sync.waits) return waiting_streams_.Insert(origin);
   sync.pulled = StreamOf(origin).received + 1;
   sync.pulled_at = now_;
   sync.overtaken = false;
@@ -379,9 +391,12 @@ void Broadcast::Save(FieldWriter& writer) const { writer(*this); }
 void Broadcast::Load(FieldReader& reader) {
   reader(*this);
   const size_t nodes = static_cast<size_t>(config_.nodes);
-  bool fits = streams_.size() == nodes && peers_.size() == nodes &&
-              syncs_.size() == nodes && source_.value() < nodes &&
-              (skip_.empty() || skip_.size() == nodes);
+  bool fits =
+      streams_.size() == nodes && peers_.size() == nodes &&
+      syncs_.size() == nodes && sources_.size() == nodes &&
+      heard_at_.size() == nodes &&
+      (waiting_streams_ & NodeSet::FirstN(config_.nodes)) == waiting_streams_ &&
+      (skip_.empty() || skip_.size() == nodes);
   for (const PeerView& peer : peers_) {
     fits = fits && peer.watermarks.size() == nodes &&
            (peer.latest.empty() || peer.latest.size() == nodes);
@@ -389,6 +404,7 @@ void Broadcast::Load(FieldReader& reader) {
   for (const std::vector<Sync>& syncs : syncs_) {
     fits = fits && syncs.size() == nodes;
   }
+  for (const NodeId source : sources_) fits = fits && source.value() < nodes;
   if (!fits) reader.Fail();
 }
 

@@ -6,7 +6,7 @@
 // lost message is missing until the next synchronization. When a channel opens,
 // the two ends tell each other how far they have come, and the one behind asks
 // for the rest up to there, in chunks, from that one peer, which it believes.
-// It asks one peer at a time, its *source*, or every peer would send it the same.
+// For each stream it asks one peer at a time, the *source*, or every peer would send it the same.
 //
 // Payloads are applied as they come, which may be out of order. The watermark
 // of a stream is its gapless applied prefix, and synchronization starts there.
@@ -102,11 +102,7 @@ class Broadcast final : public Replicator {
   Known KnownOf(NodeId node) const override;
   void Abstain(const std::vector<Seq>& votes) override;
 
-  Time NextDeadline() const override {
-    const Time goes_on_at = HasRoom() ? kNever : goes_on_at_;
-    return std::min({journal_.NextDeadline(), tell_at_, goes_on_at,
-                     has_waiting_pulls_ ? SourceEndsAt() : kNever});
-  }
+  Time NextDeadline() const override;
   Seq Watermark(NodeId origin) const override;
   PeerView View(NodeId peer) const override;
   NodeSet Strangers() const override { return strangers_; }
@@ -125,8 +121,8 @@ class Broadcast final : public Replicator {
   void Fields(Archive& archive) {
     archive(now_, streams_, peers_, strangers_, syncs_, next_own_, journal_,
             held_bytes_, tell_at_, snapshots_, snapshot_needs_, process_,
-            own_end_, goes_on_at_, skip_, skip_snapshot_, source_,
-            source_heard_at_, has_waiting_pulls_);
+            own_end_, goes_on_at_, skip_, skip_snapshot_, sources_, heard_at_,
+            waiting_streams_);
   }
 
  private:
@@ -188,7 +184,7 @@ class Broadcast final : public Replicator {
   void Pull(NodeId from, NodeId origin, Effects& effects);
   void ResumePulls(Effects& effects);
   // When another peer may become the source, unless this one sends more. Not before now.
-  Time SourceEndsAt() const;
+  Time SourceEndsAt(NodeId origin) const;
   // Sends the next chunk from `id.seq` on, and then the own watermark, so that
   // the peer asks for more.
   void HandlePull(NodeId from, const InstanceId& id, Effects& effects);
@@ -231,9 +227,10 @@ class Broadcast final : public Replicator {
   std::vector<PeerView> peers_;           // By node.
   NodeSet strangers_;                     // See Replicator::Strangers.
   std::vector<std::vector<Sync>> syncs_;  // By node and origin.
-  NodeId source_;
-  Time source_heard_at_;
-  bool has_waiting_pulls_ = false;
+  std::vector<NodeId> sources_;           // By origin.
+  std::vector<Time>
+      heard_at_;  // By node: its last payload as a source, or when it became one.
+  NodeSet waiting_streams_;  // Those of which some Sync waits.
   Seq next_own_{1};
   Journal journal_;
   size_t held_bytes_ = 0;  // Of all streams' payloads.

@@ -7,6 +7,7 @@
 
 #include "core/snapshot/snapshot.h"
 #include "core/testing/cluster.h"
+#include "core/transfer/transfer.h"
 #include "gtest/gtest.h"
 
 namespace distdb::broadcast {
@@ -160,6 +161,22 @@ TEST(BroadcastTest, ANodeGetsWhatItHasMissedOnceWhicheverPeersAnswer) {
   }
 }
 
+TEST(BroadcastTest, ABacklogInOneStreamHoldsUpNoOther) {
+  Cluster cluster(3, InBroadcastMode);
+  cluster.Settle();
+  cluster.Crash(0);
+  // Node 1 does not get the write of node 2, and its answers are on their way.
+  cluster.DropWhere([](const InFlight& sent) {
+    return sent.message.kind == MessageKind::kSend &&
+           (sent.from == 1 || sent.to == 1);
+  });
+  for (const int node : {1, 2}) cluster.Put(node, std::to_string(node), "v");
+  cluster.Settle();
+  cluster.Restart(0);
+  cluster.Settle();
+  EXPECT_EQ(cluster.Get(0, "2"), "v");
+}
+
 TEST(BroadcastTest, WatermarksThatOvertakeThePayloadsAskForThemOnce) {
   Cluster cluster(2, InBroadcastMode);
   cluster.Settle();
@@ -253,22 +270,40 @@ TEST(BroadcastTest, ARestartDoesNotWaitLongerForWhatAFullPeerHasNotApplied) {
   }
 }
 
+// Node 0 misses a write of node 1, and the newer one of `origin`, which then dies. It notices only
+// the first. Returns its value in the end.
+std::string MissTwoWrites(Cluster& cluster, int origin, bool leaves_gap) {
+  cluster.Put(0, "k", "first");
+  cluster.Run();
+  if (leaves_gap) {
+    cluster.Silence(origin);
+    cluster.Put(origin, "gap", "v");
+    cluster.Settle();
+  }
+  cluster.DropWhere([](const InFlight& sent) { return sent.to != 1; });
+  for (const int node : {1, origin}) {
+    cluster.Put(node, "k", node == 1 ? "skipped" : "newer");
+    cluster.Run(10 * kMillisecond);
+  }
+  cluster.Crash(origin);
+  cluster.Run(kSecond);
+  cluster.DropWhere(nullptr);
+  cluster.Put(1, "other", "v");
+  cluster.Run(120 * kSecond);
+  EXPECT_EQ(cluster.replica(0).Watermark(NodeId(1)),
+            cluster.replica(1).Watermark(NodeId(1)));
+  return cluster.Get(0, "k");
+}
+
 TEST(BroadcastTest, ASkippedWriteGivesWayToANewerOneWhoseWatermarkWasLost) {
-  for (const bool origin_dies : {false, true}) {
-    Cluster cluster(3, InBroadcastMode);
-    cluster.Put(0, "k", "first");
-    cluster.Run();
-    cluster.DropWhere([](const InFlight& sent) { return sent.to == 0; });
-    for (const int origin : {1, 2}) {
-      cluster.Put(origin, "k", std::to_string(origin));
-      cluster.Run(kSecond);
+  for (const bool has_given_up_before : {false, true}) {
+    Cluster cluster(4, InBroadcastMode);
+    if (has_given_up_before) {
+      MissTwoWrites(cluster, 3, /*leaves_gap=*/true);
+      ASSERT_TRUE(cluster.replica(0).transfer().HasGivenUp());
     }
-    if (origin_dies) cluster.Crash(2);
-    cluster.DropWhere(nullptr);
-    cluster.Put(1, "other", "v");
-    cluster.Run(60 * kSecond);
-    ASSERT_EQ(cluster.replica(0).Watermark(NodeId(1)), Seq(2));
-    EXPECT_EQ(cluster.Get(0, "k"), "2") << origin_dies;
+    EXPECT_EQ(MissTwoWrites(cluster, 2, /*leaves_gap=*/false), "newer")
+        << has_given_up_before;
   }
 }
 

@@ -530,6 +530,7 @@ std::vector<Payload> Transfer::Finish(Time now, bool has_skipped) {
     found_.KeepOwn(doubts_);
     doubts_ = found_;
     has_records_ = false;
+    vain_checks_ = 0;
   }
   floors_.Reset();
   // What else was told is lost with the node that had it.
