@@ -17,8 +17,6 @@ namespace {
 // Payloads that answer one request of a peer that catches up.
 constexpr int kChunkPayloadsMax = 64;
 constexpr size_t kChunkBytesMax = 1024 * 1024;
-// After so many resend intervals without a payload from the source, the next peer is asked.
-constexpr int kSourcePatience = 5;
 
 // How far beyond the gapless prefix a payload is taken in: as far as the largest
 // window of mode bracha. A node that catches up is that far behind at most as it
@@ -206,8 +204,7 @@ Time Broadcast::SourceEndsAt(NodeId origin) const {
       syncs_[source][origin.value()].end <= streams_[origin.value()].received)
     return now_;
   // Its payloads of other streams count too, since they share the channel.
-  return std::max(
-      now_, heard_at_[source] + kSourcePatience * config_.resend_interval);
+  return std::max(now_, heard_at_[source] + config_.resend_interval_max);
 }
 
 Time Broadcast::NextDeadline() const {

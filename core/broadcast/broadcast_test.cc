@@ -149,7 +149,7 @@ int CatchUp(int nodes, int writes, int silent) {
     return sent.from <= silent;
   });
   cluster.Restart(0);
-  cluster.Run();
+  cluster.Run(60 * kSecond);
   EXPECT_EQ(std::ssize(cluster.replica(0).store().entries()), writes);
   return payloads;
 }
@@ -238,12 +238,13 @@ TEST(BroadcastTest, ANodeGoesOnSynchronizingAfterAChunkThatItHasAlready) {
   }
   std::vector<InFlight> late;
   cluster.DropWhere([&late](const InFlight& sent) {
+    if (sent.message.kind == MessageKind::kCompare) return true;
     if (sent.from != 0 || sent.message.kind != MessageKind::kSend) return false;
     late.push_back(sent);
     return true;
   });
   cluster.Restart(2);
-  cluster.Run(600 * kMillisecond);  // Node 0 is no longer the source.
+  cluster.Run(6 * kSecond);  // Node 0 is no longer the source.
   ASSERT_EQ(cluster.replica(2).Watermark(NodeId(0)), Seq(64));
   cluster.DropWhere(nullptr);
   cluster.network().assign(late.begin(), late.end());
