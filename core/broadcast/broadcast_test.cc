@@ -161,6 +161,26 @@ TEST(BroadcastTest, ANodeGetsWhatItHasMissedOnceWhicheverPeersAnswer) {
   }
 }
 
+TEST(BroadcastTest, ANodeCatchesUpSoonWhicheverPeersHaveDroppedThePayloads) {
+  constexpr int kWrites = 30;
+  for (const std::vector<int>& full : {std::vector{1}, {2}, {1, 2}}) {
+    Cluster cluster(3, InBroadcastMode);
+    cluster.Put(0, "k0", "old");
+    cluster.Run();
+    cluster.Crash(0);
+    for (int i = 0; i < kWrites; ++i)
+      cluster.Put(1 + i % 2, "k" + std::to_string(i), "new");
+    cluster.Run();
+    for (const int node : full)
+      cluster.Step(node, LoadFailed{LoadFailed::kLastRoom, "test"});
+    cluster.Restart(0);
+    cluster.Run(3 * kSecond);  // Less than a silent source is waited for.
+    for (int i = 0; i < kWrites; ++i)
+      EXPECT_EQ(cluster.Get(0, "k" + std::to_string(i)), "new") << full.back();
+    EXPECT_TRUE(cluster.replica(0).transfer().IsWhole());
+  }
+}
+
 TEST(BroadcastTest, ABacklogInOneStreamHoldsUpNoOther) {
   Cluster cluster(3, InBroadcastMode);
   cluster.Settle();
