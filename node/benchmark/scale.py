@@ -56,7 +56,7 @@ ROWS = (
     ('restart after kill -9', 's', 'end', 'restart'),
     ('the same after more writes, median', 's', 'end', 'median restart'),
     ('the longest of those five', 's', 'end', 'longest restart'),
-    ('received by a node that missed 1% of the objects', 'MiB', 'end', 'catch-up'),
+    ('received after missing 1% of the objects', 'MiB', 'end', 'catch-up'),
     ('longest iteration of the event loop, CPU', 'ms', 'end', 'iteration'),
 )
 Results = dict[str, dict[str, float]]  # By phase and figure. A phase that failed has none.
