@@ -99,8 +99,7 @@ absl::Status PutLogAside(const std::string& data_dir) {
       files.push_back(it->path());
   }
   if (!error && IsLogAbandoned(data_dir)) files.push_back(marker);
-  std::error_code no_room;
-  fs::create_directory(aside, no_room);
+  std::error_code no_room = CreatePrivateDirectory(aside);
   for (const fs::path& file : files) {
     if (error) break;
     if (file == marker) {

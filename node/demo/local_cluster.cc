@@ -390,7 +390,7 @@ absl::StatusOr<std::string> LocalCluster::ChangeMembers(
     std::vector<std::string> words) {
   const std::string path = dir_ + "/members.log";
   const UniqueFd log(
-      open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+      open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   words.insert(words.begin(), {program_, "members", "--dir=" + dir_, "--yes"});
   absl::StatusOr<ChildProcess> command =
       ChildProcess::Start(words, {-1, -1, log.get()});
@@ -468,7 +468,7 @@ absl::Status LocalCluster::Launch(int id) {
   const std::lock_guard<std::mutex> lock(children_mutex_);
   const std::string path = LogPath(dir_, id);
   const UniqueFd log(
-      open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+      open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   if (!log.is_open()) {
     return absl::UnavailableError(
         absl::StrCat("cannot open ", path, ": ", std::strerror(errno)));

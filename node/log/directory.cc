@@ -320,6 +320,14 @@ class PosixDirectory : public Directory {
 
 }  // namespace
 
+std::error_code CreatePrivateDirectory(const std::string& path) {
+  if (mkdir(path.c_str(), S_IRWXU) == 0) return {};
+  const std::error_code error(errno, std::generic_category());
+  std::error_code ignored;
+  return std::filesystem::is_directory(path, ignored) ? std::error_code()
+                                                      : error;
+}
+
 absl::Status SyncFolder(const std::string& path) {
   const UniqueFd folder(open(path.c_str(), kFolderFlags));
   if (!folder.is_open()) return SystemError("open the directory", path, errno);
@@ -375,7 +383,12 @@ void ReadIntoCache(std::vector<FileRange>& ranges) {
 absl::StatusOr<std::unique_ptr<Directory>> LockDirectory(
     const std::string& path, ReadCounts* read) {
   std::error_code error;
-  std::filesystem::create_directories(path, error);
+  // With a slash at its end, the path would be its own parent.
+  const std::filesystem::path parent =
+      std::filesystem::path(path.substr(0, path.find_last_not_of('/') + 1))
+          .parent_path();
+  if (!parent.empty()) std::filesystem::create_directories(parent, error);
+  if (!error) error = CreatePrivateDirectory(path);
   if (error) return SystemError("create the directory", path, error.value());
   UniqueFd fd(open(path.c_str(), kFolderFlags));
   if (!fd.is_open()) return SystemError("open the directory", path, errno);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <system_error>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -15,6 +16,9 @@
 #include "core/types.h"
 
 namespace distdb {
+
+// Creates a directory that only its owner may enter, unless it exists. Its parent must exist.
+std::error_code CreatePrivateDirectory(const std::string& path);
 
 // Syncs the names in the folder `path`. Where the file system knows no such
 // thing (some that reach over a network), there is nothing to do.

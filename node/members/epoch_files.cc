@@ -112,7 +112,7 @@ absl::StatusOr<std::string> BeginNextLog(const std::string& data_dir,
   const std::string path = NextLogPath(data_dir, configuration, ".new");
   std::error_code error;
   fs::remove_all(path, error);
-  if (!error) fs::create_directory(path, error);
+  if (!error) error = CreatePrivateDirectory(path);
   absl::Status status = FileError(error, "create", path);
   if (status.ok()) status = SyncFolder(data_dir);
   if (!status.ok()) return status;
@@ -122,9 +122,7 @@ absl::StatusOr<std::string> BeginNextLog(const std::string& data_dir,
 absl::Status KeepOldLog(const std::string& data_dir, uint32_t configuration,
                         const epoch::DurableState& state) {
   const std::string path = NextLogPath(data_dir, configuration, kMissed);
-  std::error_code error;
-  fs::create_directory(path, error);
-  absl::Status status = FileError(error, "create", path);
+  absl::Status status = FileError(CreatePrivateDirectory(path), "create", path);
   if (status.ok()) status = WriteEpochState(path, {.entered = state.entered});
   return status.ok() ? SyncFolder(data_dir) : status;
 }
@@ -147,7 +145,7 @@ absl::Status SwapLogs(const std::string& data_dir, uint32_t configuration) {
     const std::string missed = NextLogPath(data_dir, configuration, kMissed);
     const std::string old =
         fs::exists(missed, error) ? missed : data_dir + kOldLog;
-    if (!error) fs::create_directory(old, error);
+    if (!error) error = CreatePrivateDirectory(old);
     if (error) return FileError(error, "create", old);
     if (absl::Status moved = MoveLog(data_dir, old); !moved.ok()) return moved;
     fs::rename(written, ready, error);

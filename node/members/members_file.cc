@@ -37,6 +37,7 @@
 #include "net/tls/keys.h"
 #include "net/unique_fd.h"
 #include "node/config/roster.h"
+#include "node/config/write_whole.h"
 
 namespace distdb {
 namespace {
@@ -76,17 +77,22 @@ std::string MembersFileText(uint64_t cluster_id,
   return text;
 }
 
+bool WriteDraft(const std::string& path, const std::string& text, mode_t mode) {
+  const UniqueFd file(
+      open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
+  return file.is_open() && WriteWhole(file, text);
+}
+
 absl::Status ReplaceFile(const std::string& path, const std::string& text,
-                         bool is_durable) {
+                         bool is_durable, mode_t mode) {
   // A data directory is locked, but several commands may run in a cluster directory.
   const std::string draft = IsConfirmedMembers(path)
                                 ? absl::StrCat(path, ".new-", getpid())
                                 : path + ".new";
-  std::ofstream file(draft, std::ios::trunc);
-  file << text;
-  file.close();
+  unlink(draft.c_str());  // One that a crash has left may have another mode.
+  const bool is_written = WriteDraft(draft, text, mode);
   std::error_code error;
-  if (file && (!is_durable || SyncPath(draft))) {
+  if (is_written && (!is_durable || SyncPath(draft))) {
     std::filesystem::rename(draft, path, error);
     const std::string folder = std::filesystem::path(path).parent_path();
     if (!error && (!is_durable || SyncPath(folder.empty() ? "." : folder)))
@@ -102,7 +108,7 @@ absl::Status ReplaceMembersFile(const std::string& path,
                                 const std::string& text, bool is_durable) {
   // Peers can cause calls, and a sync holds up the event loop.
   return TextIn(path) == text ? absl::OkStatus()
-                              : ReplaceFile(path, text, is_durable);
+                              : ReplaceFile(path, text, is_durable, 0666);
 }
 
 // Unlike protobuf's own parser, it logs no errors.
@@ -288,7 +294,7 @@ absl::StatusOr<std::optional<epoch::Directive>> ReadLastSwitch(
 
 absl::Status ReplaceFileDurably(const std::string& path,
                                 const std::string& bytes) {
-  return ReplaceFile(path, bytes, /*is_durable=*/true);
+  return ReplaceFile(path, bytes, /*is_durable=*/true, 0600);
 }
 
 bool IsCopyOfNodesFile(const std::string& path) {

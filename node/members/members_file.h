@@ -54,6 +54,7 @@ absl::StatusOr<std::optional<epoch::Directive>> ReadLastSwitch(
 // Whether a members.current is a node's `members`, which does not say whether that node votes.
 bool IsCopyOfNodesFile(const std::string& path);
 
+// Only the owner may read the new file.
 absl::Status ReplaceFileDurably(const std::string& path,
                                 const std::string& bytes);
 
