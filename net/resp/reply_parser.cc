@@ -19,13 +19,15 @@ using MaybeReply = absl::StatusOr<std::optional<RespValue>>;
 constexpr int kDepthMax = 8;
 // Beyond what a server of ours sends.
 constexpr int64_t kCountMax = int64_t{1} << 28;
+// In all arrays of a reply. One takes 3 bytes on the wire, and over 20 times as many in memory.
+constexpr int64_t kElementsMax = int64_t{1} << 21;
 
 absl::Status NoReply(absl::string_view what) {
   return absl::DataLossError(
       absl::StrCat("the reply is not valid RESP: ", what));
 }
 
-MaybeReply Take(absl::string_view& bytes, int depth);
+MaybeReply Take(absl::string_view& bytes, int depth, int64_t& elements);
 
 MaybeReply TakeBulk(int64_t length, absl::string_view& bytes) {
   if (length == -1) return RespValue{};
@@ -37,19 +39,22 @@ MaybeReply TakeBulk(int64_t length, absl::string_view& bytes) {
   return value;
 }
 
-MaybeReply TakeArray(int64_t count, absl::string_view& bytes, int depth) {
+MaybeReply TakeArray(int64_t count, absl::string_view& bytes, int depth,
+                     int64_t& elements) {
   if (count == -1) return RespValue{};
   if (depth == kDepthMax) return NoReply("arrays nested too deeply");
+  elements += count;
+  if (elements > kElementsMax) return NoReply("too many elements");
   RespValue value{.type = RespType::kArray};
   for (int64_t i = 0; i < count; ++i) {
-    MaybeReply element = Take(bytes, depth + 1);
+    MaybeReply element = Take(bytes, depth + 1, elements);
     if (!element.ok() || !element->has_value()) return element;
     value.elements.push_back(**std::move(element));
   }
   return value;
 }
 
-MaybeReply Take(absl::string_view& bytes, int depth) {
+MaybeReply Take(absl::string_view& bytes, int depth, int64_t& elements) {
   const size_t end = bytes.find("\r\n");
   if (end == absl::string_view::npos) return std::nullopt;
   if (end == 0) return NoReply("an empty line");
@@ -69,7 +74,7 @@ MaybeReply Take(absl::string_view& bytes, int depth) {
   }
   if (number < -1 || number > kCountMax) return NoReply("a size out of range");
   if (type == '$') return TakeBulk(number, bytes);
-  if (type == '*') return TakeArray(number, bytes, depth);
+  if (type == '*') return TakeArray(number, bytes, depth, elements);
   return NoReply("an unknown type");
 }
 
@@ -77,7 +82,8 @@ MaybeReply Take(absl::string_view& bytes, int depth) {
 
 MaybeReply TakeReply(absl::string_view& bytes) {
   absl::string_view rest = bytes;
-  MaybeReply reply = Take(rest, 0);
+  int64_t elements = 0;
+  MaybeReply reply = Take(rest, 0, elements);
   if (reply.ok() && reply->has_value()) bytes = rest;
   return reply;
 }

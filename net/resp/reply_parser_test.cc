@@ -72,6 +72,14 @@ TEST(ReplyParserTest, WhatIsNoReplyIsAnError) {
   }
 }
 
+TEST(ReplyParserTest, AllArraysOfAReplyShareOneLimit) {
+  absl::string_view incomplete = "*2000000\r\n";
+  EXPECT_TRUE(TakeReply(incomplete).ok());
+  for (absl::string_view bytes : {"*4000000\r\n", "*2000000\r\n*2000000\r\n"}) {
+    EXPECT_TRUE(absl::IsDataLoss(TakeReply(bytes).status())) << bytes;
+  }
+}
+
 TEST(ReplyParserTest, DamagedRepliesNeverCrash) {
   for (uint64_t seed = 0; seed < 20'000; ++seed) {
     TestRandom random(seed);

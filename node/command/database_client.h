@@ -40,7 +40,8 @@ class DatabaseClient {
     Duration wait_max = 3600 * kSecond;  // Shortens each wait for a node.
     // More than a node waits for itself, so that its own error comes first.
     Duration call_timeout = 15 * kSecond;
-    size_t reply_bytes_max = SIZE_MAX;
+    // Twice what a node sends at most, so a Byzantine one cannot fill the command's memory.
+    size_t reply_bytes_max = 64 * 1024 * 1024;
   };
   static absl::StatusOr<DatabaseClient> Connect(Access access);
   static absl::StatusOr<DatabaseClient> Connect(const Endpoint& endpoint) {

@@ -121,6 +121,13 @@ TEST(DatabaseClientTest, AWriteGoesOnOnlyIfNothingWasDone) {
   }
 }
 
+TEST(DatabaseClientTest, AReplyLargerThanAnyNodeSendsIsRefused) {
+  const FakeNode bad("$200000000\r\n" + std::string(size_t{65} << 20, 'v'));
+  DatabaseClient client = ConnectTo({bad.endpoint()});
+  EXPECT_THAT(std::string(client.Status().status().message()),
+              HasSubstr("sent a reply of more than"));
+}
+
 TEST(DatabaseClientTest, WhatIsWrongIsAskedOnce) {
   const FakeNode bad("-ERR syntax error\r\n");
   const FakeNode good(kValue);
