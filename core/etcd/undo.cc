@@ -97,7 +97,8 @@ class UndoPlanner {
     // Unlike Store::Find this has keys that have expired, until their delete is in the history.
     const EntryPtr entry = store_.entries().Find(key);
     const KeyHistory& history = *store_.history();
-    const KeyContent wanted = ContentBefore(history.ChangeAt(after_to));
+    const KeyChange first = history.ChangeAt(after_to);
+    const KeyContent wanted = ContentBefore(first);
     const KeyContent current = ContentOf(entry);
     const KeyContent base =
         after_from == 0 ? current : ContentBefore(history.ChangeAt(after_from));
@@ -114,9 +115,7 @@ class UndoPlanner {
                        ? UndoStep::State::kAlreadyDone
                        : UndoStep::State::kConflict;
     } else if (wanted.has_value()) {
-      const bool expires = entry != nullptr && entry->expires_at != kNoExpiry;
-      step.state =
-          expires ? UndoStep::State::kHasExpiry : CheckLease(wanted->second);
+      step.state = CheckPut(entry, first);
     }
     if (step.state == UndoStep::State::kPending) {
       step.txn = CompareAndSwap(key, entry, wanted, reader_);
@@ -167,6 +166,21 @@ class UndoPlanner {
       work_ += kUndoVisitCost;
     }
     return {after_to, after_from};
+  }
+
+  // Whether the version before `change` may take the place of `current`. An unknown expiry comes
+  // last, so that the operator is asked to confirm only keys that can be written.
+  UndoStep::State CheckPut(const EntryPtr& current, const KeyChange& change) {
+    if (change.had_expiry == HadExpiry::kYes)
+      return UndoStep::State::kHadExpiry;
+    if (current != nullptr && current->expires_at != kNoExpiry)
+      return UndoStep::State::kHasExpiry;
+    const UndoStep::State state = CheckLease(change.before->lineage.lease);
+    const bool is_unknown =
+        change.had_expiry == HadExpiry::kUnknown && !undo_.assumes_no_expiry;
+    return state == UndoStep::State::kPending && is_unknown
+               ? UndoStep::State::kExpiryUnknown
+               : state;
   }
 
   UndoStep::State CheckLease(int64_t id) {

@@ -31,6 +31,8 @@ struct Undo {
   std::string prefix;
   Revision to = 0;
   Revision from = 0;
+  // Whether to write the versions of which this replica does not know if they had a Redis expiry.
+  bool assumes_no_expiry = false;
 };
 
 struct UndoStep {
@@ -44,6 +46,8 @@ struct UndoStep {
     kLeaseEnded,  // Without its old lease it would never expire.
     kHasExpiry,   // A put would remove its Redis expiry.
     kDenied,
+    kHadExpiry,  // The old version had a Redis expiry, and would return without it.
+    kExpiryUnknown,  // See HadExpiry.
   };
 
   std::string key;

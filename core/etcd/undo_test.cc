@@ -244,6 +244,46 @@ TEST(UndoTest, AKeyKeepsItsRedisExpiryUnlessItIsDeleted) {
                                         {"updated", StepState::kHasExpiry}}));
 }
 
+TEST(UndoTest, NoVersionReturnsWithoutItsRedisExpiry) {
+  UndoStore real;
+  Store& store = real.store;
+  for (const char* key : {"appended", "deleted", "expired", "replaced"})
+    store.Put(key, real.NextWrite(), "old", /*expires_at=*/1'000);
+  real.Do(Put{"given_one", "old"});
+  real.Do(Put{"plain", "old"});
+  Undo undo{.to = real.now(), .assumes_no_expiry = true};
+  store.Change("appended", real.NextWrite(),
+               [](std::string& value) { value += "!"; });
+  store.SetExpiry("appended", real.NextWrite(), kNoExpiry);
+  store.SetExpiry("given_one", real.NextWrite(), 1'000);
+  real.Do(DeleteRange{{"deleted"}});
+  real.Do(Put{"replaced", "new"});
+  real.Do(DeleteRange{{"plain"}});
+  store.LetTimeGoOn(2'000, real.NextWrite());
+  undo.from = real.now();
+  EXPECT_EQ(real.Run(undo), (StepStates{{"appended", StepState::kHadExpiry},
+                                        {"deleted", StepState::kHadExpiry},
+                                        {"expired", StepState::kHadExpiry},
+                                        {"given_one", StepState::kHadExpiry},
+                                        {"plain", StepState::kDone},
+                                        {"replaced", StepState::kHadExpiry}}));
+}
+
+TEST(UndoTest, AVersionFromASnapshotReturnsOnlyOnTheOperatorsWord) {
+  UndoStore real;
+  real.store.RestoreChange(3, "deleted", /*deletes=*/true,
+                           KeyVersionView{"old", {2, 2, 1}});
+  real.store.RestoreRevisions(3, 2);
+  real.Do(Put{"created", "new"});
+  Undo undo{.to = 2, .from = real.now()};
+  EXPECT_EQ(real.Run(undo),
+            (StepStates{{"created", StepState::kDone},
+                        {"deleted", StepState::kExpiryUnknown}}));
+  undo.assumes_no_expiry = true;
+  EXPECT_EQ(real.Run(undo), (StepStates{{"created", StepState::kAlreadyDone},
+                                        {"deleted", StepState::kDone}}));
+}
+
 TEST(UndoTest, AUserCannotAttachToALeaseWithForeignKeys) {
   UndoStore real;
   real.Do(LeaseGrant{1, 100});

@@ -151,7 +151,7 @@ void KeyHistory::Add(KeyChange change) {
 
 Lineage KeyHistory::Put(absl::string_view key,
                         const std::optional<KeyVersionView>& before,
-                        int64_t lease) {
+                        int64_t lease, HadExpiry had_expiry) {
   const uint64_t open = Open(key);
   Lineage lineage{.create_revision = now_,
                   .mod_revision = now_,
@@ -167,12 +167,17 @@ Lineage KeyHistory::Put(absl::string_view key,
     if (!before.has_value()) NoteGrowth(open, 1);
     deleted_.erase(key);
   } else {
-    Add({.revision = now_, .key = key, .before = before, .time = entry_time_});
+    Add({.revision = now_,
+         .key = key,
+         .before = before,
+         .time = entry_time_,
+         .had_expiry = had_expiry});
   }
   return lineage;
 }
 
-void KeyHistory::Delete(absl::string_view key, const KeyVersionView& before) {
+void KeyHistory::Delete(absl::string_view key, const KeyVersionView& before,
+                        HadExpiry had_expiry) {
   const uint64_t open = Open(key);
   if (open != 0) {
     changes_.SetDeletes(open, true);
@@ -183,7 +188,8 @@ void KeyHistory::Delete(absl::string_view key, const KeyVersionView& before) {
          .key = key,
          .deletes = true,
          .before = before,
-         .time = entry_time_});
+         .time = entry_time_,
+         .had_expiry = had_expiry});
   }
 }
 

@@ -13,7 +13,7 @@
 //   a at r5, r6: "1"; at r7: "2"
 //
 // It is the same at all nodes: a function of the writes alone, but for what is yet to be
-// freed behind a compaction, forced(), and the times of changes, which no snapshot has.
+// freed behind a compaction, forced(), and what no snapshot has: the times of changes, and HadExpiry.
 //
 // The changes are packed (packed_changes.h), so readers get them by value.
 
@@ -145,8 +145,10 @@ class KeyHistory {
 
   // The key gets another value. `before`: what it has; not set: it is not there.
   Lineage Put(absl::string_view key,
-              const std::optional<KeyVersionView>& before, int64_t lease);
-  void Delete(absl::string_view key, const KeyVersionView& before);
+              const std::optional<KeyVersionView>& before, int64_t lease,
+              HadExpiry had_expiry = HadExpiry::kUnknown);
+  void Delete(absl::string_view key, const KeyVersionView& before,
+              HadExpiry had_expiry = HadExpiry::kUnknown);
   // All keys go at once, without a change of each: whoever hears of changes has to begin
   // anew.
   void Clear();

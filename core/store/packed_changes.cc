@@ -168,6 +168,7 @@ KeyChange PackedChanges::At(uint64_t number) const {
                     .mod_revision = modified,
                     .version = numbers[kVersion],
                     .lease = static_cast<int64_t>(numbers[kLease])}};
+  change.had_expiry = static_cast<HadExpiry>(numbers[kHadExpiry]);
   if (!block.freed[number % kBlockSize])
     change.value_checksum = static_cast<uint32_t>(numbers[kValueChecksum]);
   return change;
@@ -188,6 +189,7 @@ void PackedChanges::PushBack(const KeyChange& change) {
     numbers[kCreateAge] = lineage.mod_revision - lineage.create_revision;
     numbers[kVersion] = lineage.version;
     numbers[kLease] = static_cast<uint64_t>(lineage.lease);
+    numbers[kHadExpiry] = static_cast<uint64_t>(change.had_expiry);
     numbers[kValueChecksum] = ValueChecksum(value);
   }
   block.Pack(index, numbers);

@@ -35,6 +35,10 @@ struct KeyVersionView {
                          const KeyVersionView&) = default;
 };
 
+// Whether a version of a key had a Redis expiry when it was replaced or deleted. No snapshot records
+// that, so it is unknown for the changes that a replica has loaded from one.
+enum class HadExpiry : uint8_t { kUnknown, kNo, kYes };
+
 // An unpacked change. Its key and value are valid until the history frees them.
 struct KeyChange {
   Revision revision = 0;
@@ -50,6 +54,7 @@ struct KeyChange {
   uint64_t snapshot_offset = 0;
   // The time of its log entry in milliseconds, or 0 before KeyHistory::timed_since().
   int64_t time = 0;
+  HadExpiry had_expiry = HadExpiry::kUnknown;  // Of `before`.
 
   // Call this before reading the value.
   void CheckValue() const;
@@ -129,6 +134,7 @@ class PackedChanges {
     kCreateAge,
     kVersion,
     kLease,
+    kHadExpiry,
     kValueChecksum,
     kFields
   };

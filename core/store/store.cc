@@ -23,6 +23,10 @@ size_t MemoryOfKeys(const Store& store) {
 // each is asked for.
 constexpr size_t kPrefetched = 8;
 
+HadExpiry HadExpiryOf(const Entry& entry) {
+  return entry.expires_at == kNoExpiry ? HadExpiry::kNo : HadExpiry::kYes;
+}
+
 }  // namespace
 
 bool Store::IsLive(const Entry& entry) const {
@@ -248,7 +252,7 @@ bool Store::Put(absl::string_view key, const Version& version,
     }
     annals_->leases.Move(key, place.is_empty() ? 0 : before->lineage.lease,
                          lease);
-    next.lineage = annals_->history.Put(key, before, lease);
+    next.lineage = annals_->history.Put(key, before, lease, HadExpiryOf(held));
     if (was != nullptr) {
       Revision& now = next.lineage->mod_revision;
       if (was->mod_revision != 0) now = std::min(now, was->mod_revision);
@@ -275,7 +279,7 @@ bool Store::Remove(absl::string_view key, const Version& version) {
   if (annals_.has_value()) {
     const Lineage lineage = LineageOf(*entry);
     annals_->leases.Move(key, lineage.lease, 0);
-    annals_->history.Delete(key, {entry->value, lineage});
+    annals_->history.Delete(key, {entry->value, lineage}, HadExpiryOf(*entry));
   }
   entries_.Erase(key);
   return was_there;
@@ -299,8 +303,9 @@ Entry Store::Touched(absl::string_view key, const EntryMap::Place& place,
 
 void Store::NoteChange(absl::string_view key, Entry& entry) {
   const Lineage lineage = LineageOf(entry);
-  entry.lineage = annals_->history.Put(
-      key, KeyVersionView{entry.value, lineage}, lineage.lease);
+  entry.lineage =
+      annals_->history.Put(key, KeyVersionView{entry.value, lineage},
+                           lineage.lease, HadExpiryOf(entry));
 }
 
 void Store::SetExpiry(absl::string_view key, const Version& version,

@@ -42,6 +42,10 @@ ABSL_FLAG(std::string, to_time, "",
 ABSL_FLAG(std::string, from_revision, "",
           "The last revision to undo; by default the current one. Keys "
           "modified after it are skipped.");
+ABSL_FLAG(bool, assume_no_expiry, false,
+          "Also write the old versions of which the node cannot tell whether "
+          "they had a Redis expiry, because it has loaded them from a "
+          "snapshot. They return without an expiry.");
 
 namespace distdb {
 namespace {
@@ -94,7 +98,9 @@ absl::StatusOr<etcd::Undo> ReadUndoFlags() {
   const absl::StatusOr<Revision> to =
       time.empty() ? ParseRevisionFlag("to_revision", revision) : Revision{0};
   if (!to.ok()) return to.status();
-  etcd::Undo undo{.prefix = *GivenPrefixes().begin(), .to = *to};
+  etcd::Undo undo{.prefix = *GivenPrefixes().begin(),
+                  .to = *to,
+                  .assumes_no_expiry = absl::GetFlag(FLAGS_assume_no_expiry)};
   const std::string given = absl::GetFlag(FLAGS_from_revision);
   if (given.empty()) return undo;
   const absl::StatusOr<Revision> from =
@@ -122,12 +128,20 @@ absl::StatusOr<RespValue> AskUndo(DatabaseClient& client,
                                   const etcd::Undo& undo,
                                   const std::string& start,
                                   const std::string& mode) {
-  absl::StatusOr<RespValue> answer =
-      client.CallIdempotent({"DISTDB.UNDO", undo.prefix, absl::StrCat(undo.to),
-                             absl::StrCat(undo.from), start, mode});
+  std::vector<std::string> words{
+      "DISTDB.UNDO",           undo.prefix, absl::StrCat(undo.to),
+      absl::StrCat(undo.from), start,       mode};
+  if (!undo.assumes_no_expiry) words.emplace_back("SKIPUNKNOWN");
+  absl::StatusOr<RespValue> answer = client.CallIdempotent(std::move(words));
   absl::string_view error = answer.status().message();
   if (absl::ConsumePrefix(&error, kBadRevisionError))
     return absl::OutOfRangeError(error);
+  if (absl::StartsWith(error, "ERR wrong number")) {
+    return absl::FailedPreconditionError(
+        "this node runs an older release, which cannot tell whether a key had "
+        "a Redis expiry; upgrade it, select another node with --addr, or pass "
+        "--assume_no_expiry");
+  }
   if (absl::StartsWith(error, "ERR unknown command") ||
       absl::StartsWith(error, "ERR syntax")) {
     return absl::UnimplementedError(
@@ -174,6 +188,10 @@ const char* WhySkipped(UndoStep::State state) {
       return "its lease has ended";
     case UndoStep::State::kHasExpiry:
       return "it has a Redis expiry, which a restore would remove";
+    case UndoStep::State::kHadExpiry:
+      return "it had a Redis expiry, and would return without one";
+    case UndoStep::State::kExpiryUnknown:
+      return "it may have had a Redis expiry";
     case UndoStep::State::kDenied:
       return "no permission for the key or its lease";
     default:
@@ -188,21 +206,20 @@ void PrintUndoNote(const std::string& line) {
 }
 
 // OutOfRange: the node cannot tell.
-absl::StatusOr<Revision> RevisionAt(DatabaseClient& client,
-                                    const std::string& prefix,
+absl::StatusOr<Revision> RevisionAt(DatabaseClient& client, etcd::Undo undo,
                                     absl::Time time) {
-  const absl::StatusOr<RespValue> answer = AskUndo(
-      client,
-      {.prefix = prefix, .to = static_cast<Revision>(absl::ToUnixMillis(time))},
-      "", "TIME");
+  undo.from = 0;
+  undo.to = static_cast<Revision>(absl::ToUnixMillis(time));
+  const absl::StatusOr<RespValue> answer = AskUndo(client, undo, "", "TIME");
   if (!answer.ok()) return answer.status();
   const std::vector<RespValue>& parts = answer->elements;
   if (parts.size() != 2 && parts.size() != 4) return UnexpectedUndoReply();
   const auto revision = static_cast<Revision>(parts[0].integer);
   // An older release knows only one time a minute.
   if (parts[1].integer != absl::ToUnixMillis(time)) {
-    const absl::StatusOr<UndoReply> now = AskUndoPage(
-        client, {.prefix = prefix, .to = revision}, "", /*applies=*/false);
+    undo.to = revision;
+    const absl::StatusOr<UndoReply> now =
+        AskUndoPage(client, undo, "", /*applies=*/false);
     if (!now.ok()) return now.status();
     const Revision next = parts.size() == 4
                               ? static_cast<Revision>(parts[2].integer)
@@ -320,6 +337,7 @@ class UndoReport {
     const std::string key = Escaped(step.key);
     if (const char* const why = WhySkipped(step.state)) {
       ++skipped_;
+      if (step.state == UndoStep::State::kExpiryUnknown) ++unknown_;
       std::printf("skip\t%s\t%s\n", key.c_str(), why);
     } else if (step.state == UndoStep::State::kAlreadyDone) {
       ++already_done_;
@@ -332,9 +350,10 @@ class UndoReport {
     }
   }
 
-  uint64_t puts() const { return restored() + recreated(); }
-  uint64_t writes() const { return puts() + deleted(); }
+  uint64_t writes() const { return restored() + recreated() + deleted(); }
   uint64_t skipped() const { return skipped_; }
+  // Of those, the keys that may have had an expiry.
+  uint64_t unknown() const { return unknown_; }
 
   std::string Counts() const {
     return absl::StrCat(
@@ -358,6 +377,7 @@ class UndoReport {
   const bool applies_;
   std::array<uint64_t, std::size(kUndoActionNames)> by_action_{};
   uint64_t skipped_ = 0;
+  uint64_t unknown_ = 0;
   uint64_t already_done_ = 0;
 };
 
@@ -384,8 +404,8 @@ absl::Status RunUndoPages(DatabaseClient& client, const etcd::Undo& undo,
 }  // namespace
 
 std::vector<absl::string_view> UndoFlags() {
-  return WithDataFlags(
-      {"prefix", "to_revision", "to_time", "from_revision", "yes"});
+  return WithDataFlags({"prefix", "to_revision", "to_time", "from_revision",
+                        "assume_no_expiry", "yes"});
 }
 
 int RunUndo(const std::vector<std::string>& /*arguments*/) {
@@ -405,7 +425,7 @@ int RunUndo(const std::vector<std::string>& /*arguments*/) {
                   "run the command without --yes first, to see what it undoes");
     }
     const absl::StatusOr<Revision> to = RevisionAt(
-        *client, undo->prefix, *ParseTimeFlag(absl::GetFlag(FLAGS_to_time)));
+        *client, *undo, *ParseTimeFlag(absl::GetFlag(FLAGS_to_time)));
     if (!to.ok()) return fail(to.status());
     undo->to = *to;
   }
@@ -428,10 +448,12 @@ int RunUndo(const std::vector<std::string>& /*arguments*/) {
   const absl::Status status = RunUndoPages(*client, *undo, applies, report);
   PrintUndoNote(absl::StrCat("From revision ", undo->from, " to ", undo->to,
                              ": ", report.Counts(), "."));
-  if (report.puts() > 0) {
-    PrintUndoNote(
-        "Note: the history does not record Redis expiries, so a key that had "
-        "one is written without it.");
+  if (report.unknown() > 0) {
+    PrintUndoNote(absl::StrCat(
+        "For ", report.unknown(),
+        " of the skipped keys this node cannot tell whether they had a Redis "
+        "expiry, since no snapshot records that. If none had one, add: ",
+        same_undo, " --assume_no_expiry"));
   }
   if (!status.ok()) {
     const bool may_resume = applies && !absl::IsOutOfRange(status);

@@ -97,7 +97,8 @@ void UndoAndCheck(const Plan& plan, Dice dice, bool is_large,
   if (!client.Call(client.LeaseGrant()).ok() || !change()) return;
   const State good = KeysWithStem(now, stem);
   Operator::Words words{"undo", "--prefix=" + prefix,
-                        absl::StrCat("--to_revision=", now.revision)};
+                        absl::StrCat("--to_revision=", now.revision),
+                        "--assume_no_expiry"};
   if (!change() || !change() ||
       (is_large && !DeleteMany(client, dice, now).ok()))
     return;

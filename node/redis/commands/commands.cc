@@ -70,7 +70,7 @@ constexpr CommandEntry kCommands[] = {
     {"distdb.retention", 1, 5, "write", kNone, ParseRetention, kOfKeys,
      kTransacts},
     {"distdb.status", 1, 2, "readonly", kNone, ParseStatus, kOfProcess},
-    {"distdb.undo", 6, 6, "write denyoom", kNone, ParseUndo, kOfKeys,
+    {"distdb.undo", 6, 7, "write denyoom", kNone, ParseUndo, kOfKeys,
      kTransacts},
     {"echo", 2, 2, "fast", kNone, ParseEcho, kOfProcess},
     {"eval", 3, kAnyNumber, "noscript movablekeys", kNone, nullptr, kOfKeys,

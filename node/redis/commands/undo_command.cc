@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/command.h"
 #include "core/etcd/apply.h"
@@ -253,6 +254,9 @@ TaskPtr ParseUndo(CommandArguments& arguments, const CommandContext& context) {
       std::find(std::begin(kUndoModeNames), std::end(kUndoModeNames),
                 absl::AsciiStrToLower(arguments[5]));
   if (name == std::end(kUndoModeNames)) return MakeSyntaxError();
+  const bool skips_unknown = arguments.size() == 7;
+  if (skips_unknown && !absl::EqualsIgnoreCase(arguments[6], "skipunknown"))
+    return MakeSyntaxError();
   const auto mode = static_cast<UndoMode>(name - std::begin(kUndoModeNames));
   const int64_t to = ReadInteger(arguments[2]).value_or(-1);
   const int64_t from = ReadInteger(arguments[3]).value_or(-1);
@@ -263,7 +267,8 @@ TaskPtr ParseUndo(CommandArguments& arguments, const CommandContext& context) {
   return std::make_unique<UndoTask>(
       etcd::Undo{.prefix = std::move(arguments[1]),
                  .to = static_cast<Revision>(to),
-                 .from = static_cast<Revision>(from)},
+                 .from = static_cast<Revision>(from),
+                 .assumes_no_expiry = !skips_unknown},
       std::move(arguments[4]), mode, context);
 }
 

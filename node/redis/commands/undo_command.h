@@ -1,9 +1,11 @@
 // DISTDB.UNDO: one page of `distdb undo` (core/etcd/undo.h).
 //
-//   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY|SIZE|QUOTAS
+//   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY|SIZE|QUOTAS [SKIPUNKNOWN]
 //   DISTDB.UNDO prefix unix_milliseconds 0 "" TIME
 //
-// Except with APPLY, from_revision 0 means the current one. The reply is one array:
+// Except with APPLY, from_revision 0 means the current one. SKIPUNKNOWN leaves out the versions that
+// may have had a Redis expiry. Releases that know of no expiries refuse that word.
+// The reply is one array:
 //
 //   the revision at which the page was planned
 //   the `start` of the next page, or nil
@@ -35,8 +37,8 @@ namespace distdb {
 inline constexpr absl::string_view kUndoActionNames[] = {"restore", "recreate",
                                                          "delete"};
 inline constexpr absl::string_view kUndoStateNames[] = {
-    "pending",     "done",       "already_done", "conflict",
-    "lease_ended", "has_expiry", "denied"};
+    "pending",    "done",   "already_done", "conflict",      "lease_ended",
+    "has_expiry", "denied", "had_expiry",   "expiry_unknown"};
 
 // The error for a revision that the history does not have begins with this.
 inline constexpr absl::string_view kBadRevisionError = "BADREVISION ";
