@@ -71,6 +71,19 @@ etcd::Request CompactTo(const KeyHistory& history, Revision revision,
   return etcd::Compact{static_cast<int64_t>(revision)};
 }
 
+// The revision to which the retention's own limits compact, or less if there is nothing to do.
+Revision FirstRetained(const KeyHistory& history, int64_t time) {
+  Revision first = history.bytes() > history.BytesMax()
+                       ? history.FirstWithin(history.BytesMax() / 4 * 3)
+                       : 0;
+  const int64_t age = int64_t{history.retention().seconds} * 1'000;
+  for (const KeyHistory::Mark& mark : history.marks()) {
+    if (mark.time > time - age) break;
+    first = std::max(first, mark.revision);
+  }
+  return first;
+}
+
 }  // namespace
 
 size_t BytesAdded(const Command& command) {
@@ -156,15 +169,14 @@ std::optional<NodeId> MemoryGate::ShortOfMemory(uint64_t used) const {
 
 std::optional<uint64_t> MemoryGate::ReliefPercent(size_t added_memory,
                                                   uint64_t max) const {
-  // Compacting stored values frees no memory.
   const KeyHistory& history = *store_->history();
+  if (!history.retention().follows_memory) return std::nullopt;
+  // Compacting stored values frees no memory.
   const size_t in_memory = history.HeapBytes() + added_memory;
   if (in_memory <= max / 32 &&
       (history.bytes() <= disk_.segment_bytes || !IsClusterShortOfDisk()))
     return std::nullopt;
-  const bool is_large =
-      history.retention().follows_memory && in_memory > max / 2;
-  return is_large ? kMemoryHighPercent : kMemoryScarcePercent;
+  return in_memory > max / 2 ? kMemoryHighPercent : kMemoryScarcePercent;
 }
 
 uint64_t MemoryGate::RoomBeforeRelief(uint64_t used,
@@ -199,6 +211,12 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used, bool may_compact,
   const KeyHistory* const history = store_->history();
   // A stalled node could only forward the entry, and its shortage must not cost all their history.
   if (history == nullptr || disk_.is_stalled) return std::nullopt;
+  // Log entries enforce the retention, but a full cluster refuses the writes that would make them.
+  if (!history->retention().follows_memory && Alarm(used).has_value()) {
+    const Revision retained = FirstRetained(*history, store_->time());
+    if (retained > history->compacted())
+      return CompactTo(*history, retained, may_compact);
+  }
   const MemoryOf tightest = Tightest(used);
   const std::optional<uint64_t> percent =
       ReliefPercent(/*added_memory=*/0, tightest.max);

@@ -118,6 +118,7 @@ class MemoryGate {
   // A log entry that frees history, where that has crowded out data. All replicas
   // apply it, so they stay equal whatever their own memory is. Without `may_compact` it is an
   // etcd::Trim, which needs entry format 4. `has_full_peer`: a peer's disk takes no writes.
+  // A history whose size limit the operator has set does not give way: writes are refused instead.
   std::optional<etcd::Request> Relief(uint64_t used, bool may_compact = true,
                                       bool has_full_peer = false) const;
   // How much more memory may be used before that, or before writes are refused. Requires a history,

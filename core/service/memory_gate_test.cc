@@ -334,6 +334,44 @@ TEST_F(FullStoreTest, AnOperatorsRetentionStays) {
   EXPECT_FALSE(gate_.DefaultRetention(UINT64_MAX, 0).has_value());
 }
 
+TEST_F(FullStoreTest, NoShortageCompactsWhatAnOperatorsRetentionKeeps) {
+  for (const uint64_t max_size : {uint64_t{1} << 30, uint64_t{0}}) {
+    Apply(etcd::Retain{.bytes = max_size});
+    for (int i = 0; i < 5; ++i) PutTenth("k");
+    const auto expect = [&](const MemoryGate& gate, uint64_t used) {
+      EXPECT_EQ(gate.Relief(used).has_value(), max_size == 0);
+      EXPECT_FALSE(gate.Admits(Put(1), used));
+    };
+    expect(gate_, kLarge);
+    MemoryGate of_peer(kSelf, 100 * kLarge, &kAnyPeer, &store_);
+    of_peer.Hear({NodeId(1), kLarge, kLarge}, "key");
+    expect(of_peer, 0);
+    MemoryGate of_disk(kSelf, 100 * kLarge, &kAnyPeer, &store_);
+    of_disk.NoteDisk({.is_short = true}, NodeSet::Of(kSelf));
+    expect(of_disk, 0);
+  }
+}
+
+TEST_F(FullStoreTest, ALowerRetentionTakesEffectWhileWritesAreRefused) {
+  constexpr uint64_t kMiB = HistoryRetention::kBytesMin;
+  Apply(etcd::Retain{.bytes = 100 * kMiB});
+  const auto write_at = [&](int64_t minute) {
+    store_.LetTimeGoOn(minute * KeyHistory::kMinute,
+                       {.timestamp = Timestamp(++position_)});
+    Apply(etcd::Put{"k", std::string(kMiB, 'v')});
+  };
+  for (int minute = 1; minute <= 10; ++minute) write_at(minute);
+  EXPECT_FALSE(gate_.Relief(kLarge).has_value());
+  Apply(etcd::Retain{.bytes = 8 * kMiB});
+  Apply(gate_.Relief(kLarge).value());
+  EXPECT_EQ(store_.history()->bytes() / kMiB, 5u);
+  EXPECT_FALSE(gate_.Relief(kLarge).has_value());
+  Apply(etcd::Retain{.seconds = 60});
+  Apply(gate_.Relief(kLarge).value());
+  EXPECT_EQ(store_.history()->bytes() / kMiB, 3u);
+  EXPECT_FALSE(gate_.Relief(kLarge).has_value());
+}
+
 TEST_F(FullStoreTest, WithoutAHistoryThereIsNothingToPropose) {
   EXPECT_FALSE(gate_.Relief(kLarge).has_value());
   EXPECT_FALSE(gate_.DefaultRetention(UINT64_MAX, 0).has_value());

@@ -159,6 +159,46 @@ class UndoTest(unittest.TestCase):
         self.call('lease/revoke', ID=2)
         self.assertNotIn('a/leased', self.read('a/'))
 
+    def test_no_key_returns_without_its_expiry_also_after_a_restart(self) -> None:
+        self.start()
+        self.put('a/plain', 'old')
+        self.redis('SET a/session secret EX 600')
+        revision = self.put('other', '')
+        self.redis('PEXPIRE a/session 1\nDEL a/plain')
+        wait_for('the expiry', lambda: not self.read('a/'))
+        flags = ('--prefix=a/', f'--to_revision={revision}')
+        self.assertEqual(self.undo(0, *flags, '--assume_no_expiry')[0], [
+            'recreate\ta/plain',
+            'skip\ta/session\tit had a Redis expiry, and would return without one'])
+
+        def is_unknown_after_a_restart() -> bool:
+            self.put('other', 'v' * 1_000_000)
+            self.servers.end(0)
+            self.servers.start(0, '--snapshot_log=1MiB')
+            self.servers.wait_for(0)
+            return 'For 2 of the skipped keys' in self.undo(0, *flags)[1]
+
+        wait_for('a snapshot', is_unknown_after_a_restart)
+        self.assertIn('--assume_no_expiry', self.undo(1, *flags, '--yes')[1])
+        self.assertEqual(self.read('a/'), {})
+        self.undo(0, '--prefix=a/plain', flags[1], '--assume_no_expiry', '--yes')
+        self.assertEqual(self.read('a/'), {'a/plain': 'old'})
+
+    def test_a_full_node_refuses_writes_until_the_operator_lowers_the_retention(self) -> None:
+        for mode in 'raft', 'ordered':
+            with self.subTest(mode):
+                self.start(mode, kind=WithValuesInMemory)
+                self.set_memory_max(32)
+                revision = self.put('a', 'good')
+                self.servers.operate('retention', '--max_size=1GiB')
+                self.put('a', 'bad')
+                write = f'SET busy {"v" * 100_000}\n'
+                self.assertIn('lower `distdb retention', self.redis(write * 400))
+                old = self.call('kv/range', key=encoded('a'), revision=revision)
+                self.assertEqual(decoded(old['kvs'][0]['value']), 'good')
+                self.servers.operate('retention', '--max_size=4MiB')
+                wait_for('room', lambda write=write: self.redis(write * 20) == 'OK\n' * 20)
+
     def test_values_of_the_largest_size_return(self) -> None:
         self.start()
         values = {'a/1': 'x' * 250_000, 'a/2' + 'k' * 60_000: 'y' * 2_000_000, 'a/3': 'z'}
@@ -226,7 +266,7 @@ class UndoTest(unittest.TestCase):
             self.set_memory_max(64)
             revision = max(self.put(f'a/{number}', 'v' * 100_000) for number in range(360))
             self.delete('a/')
-            flags = ('--prefix=a/', f'--to_revision={revision}')
+            flags = ('--prefix=a/', f'--to_revision={revision}', '--assume_no_expiry')
             self.assertIn('raise memory_max', self.undo(1, *flags)[1])
             self.assertRegex(self.undo(1, *flags, '--yes')[1], 'memory_max.*nothing was written')
             self.assertEqual(self.read('a/'), {})

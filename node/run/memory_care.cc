@@ -26,6 +26,17 @@ constexpr uint64_t kEnoughPercent = kMemoryScarcePercent - 10;
 
 std::string MiB(uint64_t bytes) { return absl::StrCat(bytes >> 20, " MiB"); }
 
+// What a refusal adds if the history takes much of the space, and nodes may not compact it.
+std::string DescribeRetained(const Store& store) {
+  const KeyHistory* const history = store.history();
+  if (history == nullptr || history->retention().follows_memory ||
+      history->bytes() <= store.bytes() / 8)
+    return "";
+  return absl::StrCat(" The retention keeps an MVCC history of ",
+                      MiB(history->bytes()),
+                      ": compact it, or lower `distdb retention --max_size`.");
+}
+
 }  // namespace
 
 MemoryCare::MemoryCare(uint64_t memory_max,
@@ -65,20 +76,23 @@ void MemoryCare::Hear(NodeId peer, const std::string& key,
 
 absl::Status MemoryCare::Admit(const Command& command, bool restores) {
   if (gate_.Admits(command, used(), restores)) return absl::OkStatus();
+  const std::string retained = DescribeRetained(driver_->replica().store());
   if (const auto node = gate_.ShortOfDisk()) {
     if (driver_->log().HasManyValues() ||
         node != driver_->replica().config().self)
-      return OutOfDisk(*node);
-    return absl::UnavailableError(
+      return absl::ResourceExhaustedError(
+          absl::StrCat(OutOfDisk(*node).message(), retained));
+    return absl::UnavailableError(absl::StrCat(
         "the disk is full: writes resume when space is available, or when keys "
-        "are deleted");
+        "are deleted",
+        retained.empty() ? "" : ".", retained));
   }
   gate_.NoteRefused(command);
   const std::string cause =
       HazardsOf(driver_->replica(), Tightest().percent()).tombstones;
-  if (cause.empty()) return OutOfMemory();
   return absl::ResourceExhaustedError(
-      absl::StrCat(kOutOfMemory, " ", cause, "."));
+      absl::StrCat(OutOfMemory().message(),
+                   cause.empty() ? "" : " " + cause + ".", retained));
 }
 
 bool MemoryCare::Pin(Revision revision) {
