@@ -195,7 +195,8 @@ std::vector<Subcommand> DataSubcommands() {
        {"dir"}},
       {"backup",
        "FILE",
-       "Backs up a node's data to a new file, and verifies the file.",
+       "Backs up a node's data to a new file, and verifies the file. Exit code "
+       "1: the backup has failed, or may lack acknowledged writes.",
        BackupFlags(),
        1,
        1,
@@ -205,7 +206,7 @@ std::vector<Subcommand> DataSubcommands() {
        "  distdb backup - | gzip > monday.gz        to standard output\n"
        "  distdb backup saved --data_dir=/var/lib/distdb   from a stopped node",
        nullptr,
-       {"dir", "data_dir", "config", "skip_damaged"}},
+       {"dir", "data_dir", "config", "skip_damaged", "stale"}},
       {"restore",
        "FILE",
        "Restores a backup or an etcd snapshot into a running cluster.",
@@ -217,11 +218,11 @@ std::vector<Subcommand> DataSubcommands() {
        "  distdb restore snapshot.db                 from `etcdctl snapshot "
        "save`\n"
        "  gunzip < monday.gz | distdb restore -\n"
-       "  distdb restore /backups/monday --dry_run   only verifies the file\n"
+       "  distdb restore /backups/monday --dry_run   only checks the file\n"
        "  distdb restore --abandon --dir=new         drops an unfinished "
        "restore",
        nullptr,
-       {"dir"}},
+       {"dir", "allow_unauthenticated", "activate_users", "exceed_memory_max"}},
   };
 }
 
@@ -265,7 +266,8 @@ std::vector<Subcommand> AdminSubcommands() {
        "  distdb undo --prefix=config/ --to_revision=1200 --yes   reverts "
        "them; exit code 1 if any is skipped",
        nullptr,
-       {"prefix", "to_revision", "to_time", "from_revision", "yes"}},
+       {"prefix", "to_revision", "to_time", "from_revision", "assume_no_expiry",
+        "yes"}},
       {"verify",
        "FILE",
        "Verifies a backup's signature, or a proof that a leader equivocated.",

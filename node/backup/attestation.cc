@@ -30,12 +30,18 @@ std::optional<BackupAttestation> BackupAttestation::Read(absl::string_view line,
                                                          const PublicKey& key) {
   line = absl::StripAsciiWhitespace(line);
   const size_t last = line.rfind(' ');
-  absl::string_view text = line.substr(0, last);
   std::string signature;
   if (!absl::Base64Unescape(line.substr(last + 1), &signature) ||
-      !Verify(key, text, signature) ||
-      !absl::ConsumePrefix(&text, kAttestationPrefix))
+      !Verify(key, line.substr(0, last), signature))
     return std::nullopt;
+  return ReadUnverified(line);
+}
+
+std::optional<BackupAttestation> BackupAttestation::ReadUnverified(
+    absl::string_view line) {
+  line = absl::StripAsciiWhitespace(line);
+  absl::string_view text = line.substr(0, line.rfind(' '));
+  if (!absl::ConsumePrefix(&text, kAttestationPrefix)) return std::nullopt;
   const std::vector<std::string> words = absl::StrSplit(text, ' ');
   BackupAttestation read{.pages = words.back()};
   if (words.size() != 4 || !absl::SimpleAtoi(words[0], &read.cluster) ||

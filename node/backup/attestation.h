@@ -40,6 +40,9 @@ struct BackupAttestation {
   // Returns nothing unless `line` is an attestation that `key` has signed.
   static std::optional<BackupAttestation> Read(absl::string_view line,
                                                const PublicKey& key);
+  // What `line` claims, whoever has signed it.
+  static std::optional<BackupAttestation> ReadUnverified(
+      absl::string_view line);
 
   uint64_t cluster = 0;
   uint32_t node = 0;  // From 1.

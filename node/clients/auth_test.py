@@ -307,7 +307,7 @@ class AuthTest(unittest.TestCase):
         for node in 1, 2:
             self.cluster.end(node, signal.SIGKILL)
         flags = ['--user=root', f'--addr=127.0.0.1:{self.cluster.base}']
-        backup = ['backup', str(self.cluster.folder / 'backup'), *flags]
+        backup = ['backup', str(self.cluster.folder / 'backup'), '--stale', *flags]
         self.assertEqual(self.distdb(*backup, env={'DISTDB_PASSWORD': 'wrong'}).returncode, 1)
         env = {'DISTDB_PASSWORD': 'root-pw'}
         self.assertIn('nodes_up: 1', self.distdb('status', *flags, env=env).stdout)
@@ -327,7 +327,7 @@ class AuthTest(unittest.TestCase):
                 self.cluster.end(node, signal.SIGKILL)
             self.cluster.start(0)
             flags = ['--user=root', f'--addr=127.0.0.1:{self.cluster.base}']
-            backup = ['backup', str(self.cluster.folder / 'backup'), *flags]
+            backup = ['backup', str(self.cluster.folder / 'backup'), '--stale', *flags]
             wait_for('a backup', lambda backup=backup: 'verified' in self.distdb(
                 *backup, env={'DISTDB_PASSWORD': 'root-pw'}).stdout)
             self.assertEqual(self.redis(0, 'DISTDB.GET ann/a STALE'), ['-NOAUTH'])

@@ -315,7 +315,8 @@ class MigrationTest(unittest.TestCase):
         with Distdb(DISTDB, mode='bracha') as cluster:
             self.assert_refused('would be open', cluster, snapshot)
             self.assertIn('skipped users: "alice"',
-                          succeed(DISTDB, 'restore', snapshot, addr(cluster), '--force'))
+                          succeed(DISTDB, 'restore', snapshot, addr(cluster),
+                                  '--allow_unauthenticated'))
             exported.write_bytes(run(DISTDB, 'backup', '--format=etcd', '-', addr(cluster))[1])
         with RestoredEtcd(exported) as etcd:
             leased, plain = Client(etcd)('kv/range', **ALL)['kvs']
@@ -341,7 +342,8 @@ class MigrationTest(unittest.TestCase):
         with Distdb(DISTDB) as cluster:
             succeed(DISTDB, 'put', '__distdb__:restore-in-progress', '', addr(cluster))
             file = self.folder / 'partial'
-            for words in ['backup', file, addr(cluster)], ['restore', file, '--dry_run']:
+            for words in (['backup', file, '--skip_damaged', addr(cluster)],
+                          ['restore', file, '--dry_run']):
                 self.assertIn('keys may be missing', succeed(DISTDB, *words))
 
     def test_an_earlier_node_gives_a_backup_but_no_export(self) -> None:
@@ -350,7 +352,7 @@ class MigrationTest(unittest.TestCase):
             threading.Thread(target=node.serve_forever).start()
             stack.callback(node.shutdown)
             backup = DISTDB, 'backup', f'--addr=127.0.0.1:{node.server_address[1]}'
-            succeed(*backup, self.folder / 'earlier')
+            succeed(*backup, self.folder / 'earlier', '--stale')
             self.assertIn('upgrade it', run(*backup, '--format=etcd', self.folder / 'none')[2])
             self.assertEqual(list(self.folder.glob('none*')), [])
 

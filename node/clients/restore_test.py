@@ -283,7 +283,7 @@ class RestoreTest(unittest.TestCase):
             servers.end(node, signal.SIGKILL)
         servers.start(0)
         file = str(servers.folder / 'survivor')
-        wait_for('a backup', lambda: run(servers, 'backup', file).returncode == 0)
+        wait_for('a backup', lambda: run(servers, 'backup', file, '--stale').returncode == 0)
         target = self.enterContext(Distdb(DISTDB))
         self.assertEqual(run(target, 'restore', file).returncode, 0)
         self.assertEqual(redis(target, 0, 'DBSIZE'), f':{KEYS + 1}')

@@ -44,12 +44,16 @@ ABSL_FLAG(std::string, format, "distdb",
           "The backup format: distdb, or etcd for a snapshot that `etcdutl "
           "snapshot restore` reads.");
 ABSL_FLAG(bool, skip_damaged, false,
-          "Save what is intact on a damaged node, and list what is missing.");
+          "Save what is intact on a damaged node, and list what is missing. "
+          "Also accept a backup that is incomplete for another reason.");
+ABSL_DECLARE_FLAG(bool, stale);
 ABSL_DECLARE_FLAG(std::string, config);
 ABSL_DECLARE_FLAG(std::string, data_dir);
 
 namespace distdb {
 namespace {
+
+constexpr char kSignatureSuffix[] = ".sig";
 
 using PageConsumer = std::function<absl::Status(
     const BackupPages::Page&, const std::vector<BackupEntry>&)>;
@@ -59,11 +63,44 @@ bool ReplacesKey(const BackupEntry& entry) {
          entry.kind == BackupEntry::Kind::kDelete;
 }
 
-// Returns what the summary line adds if data is missing.
-absl::StatusOr<std::string> TakePages(BackupPages& pages,
-                                      const PageConsumer& consume) {
+// How a backup that was saved differs from the cluster's data.
+struct Shortfall {
+  // What the summary line adds.
+  std::string Caveat() const {
+    if (why_stale.empty()) return is_incomplete ? ", but incomplete" : "";
+    return is_incomplete ? ", but possibly stale, and incomplete"
+                         : ", but possibly stale";
+  }
+
+  // Fails unless the flags accept it.
+  absl::Status Check() const {
+    if (!why_stale.empty()) {
+      const std::string why =
+          "may lack acknowledged writes, because " + why_stale;
+      if (!absl::GetFlag(FLAGS_stale))
+        return absl::FailedPreconditionError(
+            "the backup is saved, but " + why +
+            "; to accept such a backup, pass --stale");
+      ReportToStderr("Warning: the backup " + why);
+    }
+    if (!is_incomplete || absl::GetFlag(FLAGS_skip_damaged))
+      return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        "the backup is saved, but incomplete, as reported above; to accept "
+        "such a backup, pass --skip_damaged");
+  }
+
+  bool is_incomplete = false;
+  std::string why_stale;
+};
+
+// `exports`: the pages are for a snapshot in etcd's format.
+absl::StatusOr<Shortfall> TakePages(BackupPages& pages, bool exports,
+                                    const PageConsumer& consume) {
   ByteCountLines progress("received", ReportToStderr);
   std::set<std::string> skipped;
+  bool has_restore_marker = false;
+  bool has_empty_key = false;
   for (bool is_last = false; !is_last;) {
     const absl::StatusOr<BackupPages::Page> page = pages.Next();
     if (!page.ok()) return page.status();
@@ -76,7 +113,10 @@ absl::StatusOr<std::string> TakePages(BackupPages& pages,
     if (absl::Status taken = consume(*page, *entries); !taken.ok())
       return taken;
     for (const BackupEntry& entry : *entries) {
-      if (ReplacesKey(entry)) skipped.erase(entry.key);
+      if (!ReplacesKey(entry)) continue;
+      skipped.erase(entry.key);
+      if (entry.key == kRestoreMarkerKey) has_restore_marker = PutsKey(entry);
+      if (entry.key.empty()) has_empty_key = PutsKey(entry);
     }
     skipped.insert(page->skipped.begin(), page->skipped.end());
     is_last = page->last;
@@ -84,7 +124,11 @@ absl::StatusOr<std::string> TakePages(BackupPages& pages,
   }
   for (const std::string& key : skipped)
     ReportToStderr("Missing: key " + QuotedKey(key));
-  return skipped.empty() && !pages.HasLostData() ? "" : ", but incomplete";
+  if (has_restore_marker) ReportToStderr(kPartialBackupWarning);
+  return Shortfall{.is_incomplete = !skipped.empty() || pages.HasLostData() ||
+                                    has_restore_marker ||
+                                    (exports && has_empty_key),
+                   .why_stale = pages.WhyStale()};
 }
 
 absl::Status SaveSignature(const std::string& signature,
@@ -107,7 +151,6 @@ absl::Status SaveSignature(const std::string& signature,
     return absl::OkStatus();
   }
   const std::string path = SignaturePath(backup);
-  if (!is_asked_for) std::remove(path.c_str());  // Its backup is gone.
   absl::Status status = WriteOpenFile(path, signature + "\n");
   if (status.ok())
     ReportToStderr(path + ": the endpoint's signature, for `distdb verify`");
@@ -120,8 +163,8 @@ absl::Status BackUpNatively(BackupPages& pages,
                             std::unique_ptr<OutputFile> file,
                             const std::string& path) {
   BackupWriter writer(std::move(file));
-  const absl::StatusOr<std::string> caveat =
-      TakePages(pages, [&](const auto& page, const auto& entries) {
+  const absl::StatusOr<Shortfall> shortfall = TakePages(
+      pages, /*exports=*/false, [&](const auto& page, const auto& entries) {
         absl::Status begun;
         if (writer.totals().bytes == 0)
           begun = writer.Begin(
@@ -129,19 +172,22 @@ absl::Status BackUpNatively(BackupPages& pages,
                static_cast<uint64_t>(absl::ToUnixSeconds(absl::Now()))});
         return begun.ok() ? writer.Add(page.bytes, entries.size()) : begun;
       });
-  if (!caveat.ok()) return caveat.status();
+  if (!shortfall.ok()) return shortfall.status();
+  const std::string caveat = shortfall->Caveat();
   const std::string signature = pages.Signature();
   absl::Status status = writer.Finish();
-  if (status.ok() && caveat->empty()) status = SaveSignature(signature, path);
+  if (status.ok()) status = shortfall->Check();
+  if (status.ok() && caveat.empty()) status = SaveSignature(signature, path);
   if (!status.ok()) return status;
-  if (!caveat->empty() && !absl::GetFlag(FLAGS_signature).empty())
+  if (!caveat.empty() && !absl::GetFlag(FLAGS_signature).empty())
     return absl::FailedPreconditionError(
-        "the backup is saved but not signed, because it is incomplete; take it "
+        "the backup is saved but not signed, because it is incomplete or may "
+        "be stale; take it "
         "from another endpoint");
   const std::string totals = absl::StrCat(writer.totals().entries, " entries, ",
                                           writer.totals().bytes, " bytes");
   if (path.empty()) {
-    ReportToStderr("standard output: " + totals + *caveat);
+    ReportToStderr("standard output: " + totals + caveat);
     return status;
   }
   // What is on disk, as a restore will read it.
@@ -150,16 +196,15 @@ absl::Status BackUpNatively(BackupPages& pages,
   if (!reader.ok()) return reader.status();
   const absl::StatusOr<Demands> verified = ReadDemands(**reader);
   if (!verified.ok()) return verified.status();
-  if (verified->is_partial) ReportToStderr(kPartialBackupWarning);
   std::printf("%s: %s, verified%s\n", path.c_str(), totals.c_str(),
-              caveat->c_str());
+              caveat.c_str());
   return absl::OkStatus();
 }
 
 // Returns the result of TakePages.
-absl::StatusOr<std::string> WriteEtcdSnapshot(BackupPages& pages,
-                                              OutputFile& file,
-                                              const std::string& path) {
+absl::StatusOr<Shortfall> WriteEtcdSnapshot(BackupPages& pages,
+                                            OutputFile& file,
+                                            const std::string& path) {
   // Beside the file if possible, since /tmp may be in memory.
   const std::string folder = std::filesystem::path(path).parent_path();
   absl::StatusOr<std::unique_ptr<OutputFile>> spool =
@@ -168,31 +213,28 @@ absl::StatusOr<std::string> WriteEtcdSnapshot(BackupPages& pages,
                                              : folder);
   if (!spool.ok()) return spool.status();
   EtcdSnapshotWriter writer(*std::move(spool), ReportToStderr);
-  bool is_partial = false;
-  absl::StatusOr<std::string> caveat =
-      TakePages(pages, [&](const auto& /*page*/, const auto& entries) {
-        for (const BackupEntry& entry : entries) {
-          if (entry.key == kRestoreMarkerKey)
-            is_partial = entry.kind != BackupEntry::Kind::kDelete;
-        }
+  absl::StatusOr<Shortfall> shortfall = TakePages(
+      pages, /*exports=*/true, [&](const auto& /*page*/, const auto& entries) {
         return writer.Add(entries);
       });
-  if (!caveat.ok()) return caveat;
-  if (is_partial) ReportToStderr(kPartialBackupWarning);
+  if (!shortfall.ok()) return shortfall;
   absl::Status finished = writer.Finish(file, absl::ToUnixMillis(absl::Now()));
   if (!finished.ok()) return finished;
-  return caveat;
+  return shortfall;
 }
 
 absl::Status ExportToEtcd(BackupPages& pages, OutputFile& file,
                           const std::string& path) {
-  const absl::StatusOr<std::string> caveat =
+  const absl::StatusOr<Shortfall> shortfall =
       WriteEtcdSnapshot(pages, file, path);
-  if (!caveat.ok() || path.empty()) return caveat.status();
+  if (!shortfall.ok()) return shortfall.status();
+  if (absl::Status accepted = shortfall->Check();
+      !accepted.ok() || path.empty())
+    return accepted;
   const auto reader = EtcdSnapshotReader::Open(path, path, ReportToStderr);
   if (reader.ok())
     std::printf("%s: an etcd snapshot of %s, verified%s\n", path.c_str(),
-                (*reader)->Summary().c_str(), caveat->c_str());
+                (*reader)->Summary().c_str(), shortfall->Caveat().c_str());
   return reader.status();
 }
 
@@ -212,12 +254,12 @@ absl::StatusOr<std::unique_ptr<OutputFile>> OpenBackupOutput(
 
 std::string SignaturePath(const std::string& backup) {
   const std::string given = absl::GetFlag(FLAGS_signature);
-  return given.empty() ? backup + ".sig" : ResolvePath(given);
+  return given.empty() ? backup + kSignatureSuffix : ResolvePath(given);
 }
 
 std::vector<absl::string_view> BackupFlags() {
   return WithDataFlags(
-      {"format", "signature", "data_dir", "config", "skip_damaged"});
+      {"format", "signature", "data_dir", "config", "skip_damaged", "stale"});
 }
 
 int RunBackup(const std::vector<std::string>& arguments) {
@@ -265,6 +307,8 @@ int RunBackup(const std::vector<std::string>& arguments) {
                            config.empty() ? "" : ResolvePath(config), options);
     if (!pages.ok()) return FailToBegin(pages.status());
   }
+  // The backup that it signed is gone, and `restore` would hold it against this one.
+  if (!path.empty()) std::remove((path + kSignatureSuffix).c_str());
   const absl::Status status =
       exports ? ExportToEtcd(**pages, **file, path)
               : BackUpNatively(**pages, *std::move(file), path);

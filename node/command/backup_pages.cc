@@ -31,13 +31,11 @@ class RunningNodePages final : public BackupPages {
   std::string Signature() override {
     return client_.BackupSignature(*session_);
   }
+  std::string WhyStale() const override { return why_stale_; }
 
  private:
   absl::StatusOr<Page> Begin() {
-    const std::string warning =
-        "Warning: the backup may lack acknowledged writes, because ";
-    if (const std::string why = CatchUp(client_); !why.empty())
-      ReportToStderr(warning + why);
+    why_stale_ = CatchUp(client_);
     absl::StatusOr<Page> page =
         options_.on_damage == OnDamage::kSkip
             ? client_.BeginBackupOfIntact(options_.exports)
@@ -45,10 +43,9 @@ class RunningNodePages final : public BackupPages {
                            : client_.BeginBackup();
     if (!page.ok()) return page;
     session_ = page->session;
-    if (!page->barrier.ok())
-      ReportToStderr(absl::StrCat(warning,
-                                  "a linearizable read at this node failed: ",
-                                  page->barrier.message()));
+    if (why_stale_.empty() && !page->barrier.ok())
+      why_stale_ = absl::StrCat("a linearizable read at its node failed (",
+                                page->barrier.message(), ")");
     const std::string tail(
         ValueInStatus(client_.Status().value_or(""), "unconfirmed_entries"));
     if (!tail.empty() && tail != "0")
@@ -62,6 +59,7 @@ class RunningNodePages final : public BackupPages {
   DatabaseClient client_;
   const Options options_;
   std::optional<uint64_t> session_;
+  std::string why_stale_;
 };
 
 void ReportFindings(const Findings& findings) {

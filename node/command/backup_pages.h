@@ -1,5 +1,5 @@
 // BackupPages: where `distdb backup` gets its pages, which is a running node or the directory of a
-// stopped one. Both warn on standard error of what the pages may lack.
+// stopped one. Both report on standard error what the pages leave out.
 
 #ifndef DISTDB_NODE_COMMAND_BACKUP_PAGES_H_
 #define DISTDB_NODE_COMMAND_BACKUP_PAGES_H_
@@ -29,6 +29,8 @@ class BackupPages {
   virtual std::string Signature() { return ""; }
   // Whether data may be missing, other than the keys that pages name.
   virtual bool HasLostData() const { return false; }
+  // After the first page. Empty unless a running node may lack acknowledged writes.
+  virtual std::string WhyStale() const { return ""; }
 };
 
 std::unique_ptr<BackupPages> PagesOfRunningNode(DatabaseClient client,

@@ -93,6 +93,8 @@ std::string CatchUp(DatabaseClient& client) {
   const ModeRow* const mode =
       FindMode(ValueInStatus(client.Status().value_or(""), "mode"));
   if (mode == nullptr || (mode->commands & kMayTransact) != 0) return "";
+  // A node that has just started is still connecting.
+  PollBriefly([&] { return WhyCutOff(Survey(client), *mode).empty(); });
   Survey goal(client);
   const int faults =
       mode->Liars(std::max<int>(static_cast<int>(goal.lines.size()), 1));

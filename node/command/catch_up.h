@@ -1,6 +1,6 @@
 // In bracha and broadcast every read is local, so none shows whether a node has all acknowledged
 // writes. Commands that depend on that compare the nodes' watermarks instead. A Byzantine member
-// can report anything, so a difference only causes a short wait and a warning.
+// can report anything, so a difference causes only a short wait, and the operator can accept it.
 //
 // In other modes these functions return an empty string.
 

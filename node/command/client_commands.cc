@@ -39,7 +39,8 @@ ABSL_FLAG(
     "A token printed by put: wait until the node has applied that write.");
 ABSL_FLAG(bool, stale, false,
           "Modes raft and ordered: a serializable read of the local replica, "
-          "which may lag.");
+          "which may lag. With backup, in all modes: succeed even if the node "
+          "may lack acknowledged writes.");
 ABSL_FLAG(
     bool, raw, false,
     "Print keys and values byte for byte, and add no newline to a value.");
@@ -270,6 +271,12 @@ int RunRetention(const std::vector<std::string>& /*arguments*/) {
         if (text.ok() && !words.empty()) text = client.Retention({});
         if (!text.ok()) return text.status();
         PrintLine(*text);
+        if (absl::GetFlag(FLAGS_max_age).has_value() &&
+            ValueInStatus(*text, "follows_memory") == "yes")
+          Warn(
+              "--max_age is only an upper limit, since nodes compact earlier "
+              "when memory or disk space is short; to prevent that, set "
+              "--max_size too");
         return kExitDone;
       });
 }

@@ -227,6 +227,12 @@ absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginAtNodeWithData(
     // at every node, it is not tried again.
     if (!HasFailed(barrier))
       barrier = CallIdempotent({"DISTDB.GET", kRestoreMarkerKey}).status();
+    // A node without a grant serves no key.
+    if (absl::StartsWith(barrier.message(), "NOPERM")) {
+      const absl::Status keyless =
+          CallIdempotent({"DISTDB.BACKUP", "0", "BARRIER"}).status();
+      if (!IsUnknownWord(keyless)) barrier = keyless;
+    }
     if (HasFailed(barrier)) Reconnect();
     absl::StatusOr<RespValue> answer;
     for (const std::vector<std::string>& words : alternatives) {

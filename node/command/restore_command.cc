@@ -33,14 +33,22 @@
 #include "node/command/restore_room.h"
 #include "node/command/restore_users.h"
 #include "node/command/sign_in.h"
+#include "node/command/verify_command.h"
 
 ABSL_FLAG(bool, force, false,
           "Restore into a non-empty cluster: overwrite existing keys, and keep "
-          "those not in the file. Also proceed if the cluster cannot import "
-          "users, and so is left without authentication, or if its memory may "
-          "not suffice.");
+          "those not in the file.");
+ABSL_FLAG(bool, exceed_memory_max, false,
+          "Try a restore that may exceed a node's memory_max by up to 25%.");
+ABSL_FLAG(
+    bool, activate_users, false,
+    "Give the backup's users access to a cluster that requires authentication, "
+    "although `auth enable` was not in force in the source.");
+ABSL_FLAG(bool, allow_unauthenticated, false,
+          "Restore data that required authentication into an open cluster that "
+          "cannot import its users.");
 ABSL_FLAG(bool, dry_run, false,
-          "Verify the file, and write nothing. With --dir or --addr, also "
+          "Check the file, and write nothing. With --dir or --addr, also "
           "check that an empty cluster can take it, or with --force any.");
 ABSL_FLAG(bool, abandon, false,
           "Instead of restoring: delete what an unfinished restore has "
@@ -54,6 +62,7 @@ struct VerifiedBackup {
   Demands demands;
   std::string contents;  // "40 entries"
   std::string origin;
+  bool is_of_etcd = false;
 };
 
 std::string DescribeOrigin(const BackupHeader& header) {
@@ -95,6 +104,7 @@ absl::StatusOr<VerifiedBackup> OpenAndVerify(const std::string& path,
     if (!reader.ok()) return reader.status();
     backup.contents = (*reader)->Summary();
     backup.origin = "an etcd snapshot";
+    backup.is_of_etcd = true;
     backup.source = *std::move(reader);
   } else {
     auto reader = BackupReader::Open(path, name);
@@ -173,30 +183,43 @@ absl::Status CheckPermissions(DatabaseClient& client, VerifiedBackup& backup,
 // The other nodes that the command knows are asked too, as their limits may be lower.
 absl::Status CheckRoom(const DatabaseClient& client, const std::string& status,
                        VerifiedBackup& backup) {
-  const bool is_forced = absl::GetFlag(FLAGS_force);
+  const bool may_exceed = absl::GetFlag(FLAGS_exceed_memory_max);
   absl::Status fits =
       CheckQuotas(*backup.source, backup.demands, status, ReportToStderr);
   if (fits.ok())
     fits =
-        CheckMemoryAndDisk(backup.demands, status, is_forced, ReportToStderr);
+        CheckMemoryAndDisk(backup.demands, status, may_exceed, ReportToStderr);
   for (const Endpoint& address : client.OtherNodes()) {
     if (!fits.ok()) break;
     absl::StatusOr<DatabaseClient> other = client.ConnectTo(address, kSecond);
     if (other.ok())
       fits = CheckMemoryAndDisk(backup.demands, other->Status().value_or(""),
-                                is_forced, ReportToStderr);
+                                may_exceed, ReportToStderr);
   }
   return fits;
+}
+
+// A backup does not even record whether its source had these settings.
+void ReportSettingsLeftOut(const std::string& status) {
+  ReportToStderr(absl::StrCat(
+      "grants, the retention and the users of configuration files are in no "
+      "backup, so this cluster keeps its own; ",
+      HasGrants(status)
+          ? "`distdb grant` lists its grants"
+          : "it has no grants, so every member may write every key"));
 }
 
 int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
   Demands& demands = backup.demands;
   const bool is_forced = absl::GetFlag(FLAGS_force);
-  if (const std::string why = CatchUp(client); !why.empty())
-    ReportToStderr(
-        "Warning: the cluster may hold keys that this restore does not see, "
-        "because " +
-        why);
+  if (const std::string why = CatchUp(client); !why.empty()) {
+    const std::string doubt =
+        "the cluster may hold keys that this restore does not see, because " +
+        why;
+    if (!is_forced)
+      return Fail(kExitFailed, doubt + ", or overwrite them with --force");
+    Warn(doubt);
+  }
   absl::StatusOr<int64_t> keys = client.KeyCount();
   if (IsRestoreInProgress(keys.status())) {
     ReportToStderr("an earlier restore has not finished; this one replaces it");
@@ -221,13 +244,16 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
     int closed = 0;
     const absl::StatusOr<bool> is_open = IsAnyOpen(client, closed);
     if (!is_open.ok()) return Fail(kExitFailed, is_open.status());
-    holds = AdmitUsers({*status, *is_open, closed, is_forced}, demands.users,
-                       ReportToStderr);
+    holds = AdmitUsers(
+        {*status, *is_open, closed, absl::GetFlag(FLAGS_allow_unauthenticated),
+         absl::GetFlag(FLAGS_activate_users)},
+        demands.users, ReportToStderr);
     demands.replaces_users = *is_open && demands.users.is_enabled();
   }
   if (!holds.ok()) return Fail(kExitBadUsage, holds);
   holds = CheckPermissions(client, backup, *status);
   if (!holds.ok()) return Fail(kExitFailed, holds);
+  if (!backup.is_of_etcd) ReportSettingsLeftOut(*status);
   if (absl::GetFlag(FLAGS_dry_run)) {
     ReportToStderr("the cluster can take it; nothing was written");
     return kExitDone;
@@ -271,7 +297,8 @@ int Abandon() {
 }  // namespace
 
 std::vector<absl::string_view> RestoreFlags() {
-  return WithDataFlags({"force", "dry_run", "abandon"});
+  return WithDataFlags({"force", "allow_unauthenticated", "activate_users",
+                        "exceed_memory_max", "dry_run", "abandon"});
 }
 
 int RunRestore(const std::vector<std::string>& arguments) {
@@ -291,8 +318,18 @@ int RunRestore(const std::vector<std::string>& arguments) {
   const std::string name = is_piped ? "standard input" : path;
   absl::StatusOr<VerifiedBackup> backup = OpenAndVerify(path, name);
   if (!backup.ok()) return Fail(kExitBadUsage, backup.status());
+  const absl::StatusOr<bool> is_signed =
+      is_piped ? absl::StatusOr<bool>(false) : HasMatchingSignature(path);
+  if (!is_signed.ok()) return Fail(kExitBadUsage, is_signed.status());
   ReportToStderr(absl::StrCat(name, ": ", backup->contents, " of ",
-                              backup->origin, ", verified"));
+                              backup->origin, ", no corruption found"));
+  if (*is_signed) {
+    ReportToStderr(
+        "it matches the signature beside it, whose signer was not checked; "
+        "`distdb verify` does that");
+  } else if (!backup->is_of_etcd) {
+    ReportToStderr("no signature was checked, since none lies beside it");
+  }
   if (backup->demands.is_partial) ReportToStderr(kPartialBackupWarning);
   ReportToStderr(
       absl::StrCat("keys and values take ", SizeText(backup->demands.bytes)));

@@ -75,7 +75,7 @@ absl::Status AddKeys(BackupSource& backup, const Grant& own, Usage& usage) {
 }  // namespace
 
 absl::Status CheckMemoryAndDisk(const Demands& demands,
-                                absl::string_view status, bool is_forced,
+                                absl::string_view status, bool may_exceed,
                                 const ReportLine& warn) {
   const std::string node = absl::StrCat("node ", ValueInStatus(status, "node"));
   const bool stores_values =
@@ -95,13 +95,13 @@ absl::Status CheckMemoryAndDisk(const Demands& demands,
       bytes + demands.keys * kKeyMemoryBytesMin > memory_max + memory_max / 4;
   if (memory_max > 0 &&
       (cannot_fit ||
-       (!is_forced && memory + (is_empty ? used : 0) > memory_max))) {
+       (!may_exceed && memory + (is_empty ? used : 0) > memory_max))) {
     return absl::InvalidArgumentError(
         absl::StrCat(lacks_memory, ", and uses ", SizeText(used),
                      "; raise that at all nodes",
-                     cannot_fit ? "" : ", or try it with --force"));
+                     cannot_fit ? "" : ", or try it with --exceed_memory_max"));
   }
-  if (memory_max > 0 && is_forced && memory + used > memory_max)
+  if (memory_max > 0 && memory + used > memory_max)
     warn(absl::StrCat("Warning: ", lacks_memory, ", so it may refuse writes"));
 
   const std::optional<uint64_t> free = CountInStatus(status, "disk_free_bytes");

@@ -12,9 +12,9 @@
 namespace distdb {
 
 // Both refuse what cannot fit, and warn of what may not. A limit that the status does not name is
-// not checked. What probably exceeds the memory is refused unless it is forced.
+// not checked. What probably exceeds the memory is refused unless `may_exceed`.
 absl::Status CheckMemoryAndDisk(const Demands& demands,
-                                absl::string_view status, bool is_forced,
+                                absl::string_view status, bool may_exceed,
                                 const ReportLine& warn);
 // Also refuses what the node's grant does not cover. With grants it may read `backup` to its
 // end, and rewind it.

@@ -70,10 +70,10 @@ TEST(RestoreTest, ValuesThatStayOnDiskNeedNoMemory) {
 
 TEST(RestoreTest, WhatCannotFitIsRefusedAndWhatMayNotGetsAWarning) {
   const auto verdict = [](uint64_t bytes, const std::string& status,
-                          bool is_forced = true) {
+                          bool may_exceed = true) {
     std::string result = "fits";
     const auto warn = [&](const auto& /*line*/) { result = "warns"; };
-    return CheckMemoryAndDisk({.bytes = bytes}, "up\n" + status, is_forced,
+    return CheckMemoryAndDisk({.bytes = bytes}, "up\n" + status, may_exceed,
                               warn)
                    .ok()
                ? result

@@ -25,7 +25,7 @@ std::string EncodedFields(const auto& value) {
 std::string WhyNoReplicatedUsers(absl::string_view status) {
   if (!HasOrderedLog(status))
     return absl::StrCat("mode ", ValueInStatus(status, "mode"));
-  return absl::StrContains(status, "\ngrant_") ? "a cluster with grants" : "";
+  return HasGrants(status) ? "a cluster with grants" : "";
 }
 
 }  // namespace
@@ -33,6 +33,10 @@ std::string WhyNoReplicatedUsers(absl::string_view status) {
 bool HasOrderedLog(absl::string_view status) {
   const absl::string_view mode = ValueInStatus(status, "mode");
   return mode == "raft" || mode == "ordered";
+}
+
+bool HasGrants(absl::string_view status) {
+  return absl::StrContains(status, "\ngrant_");
 }
 
 absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
@@ -51,21 +55,26 @@ absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
                 "these users have no password, and can sign in only if the "
                 "nodes trust the CA of their client certificates",
                 without_password);
-    if (!users.is_enabled() && !target.is_open) {
+    if (!users.is_enabled() && !target.is_open && !names.empty()) {
       ReportNames(report,
                   "authentication was disabled in the source, but this cluster "
-                  "requires it, so "
-                  "these users get access",
+                  "requires it, so the restore gives these users access",
                   names);
+      if (!target.may_activate_users) {
+        return absl::InvalidArgumentError(
+            "any client of an open source may have added these users; if you "
+            "know them all, pass --activate_users");
+      }
     }
     return absl::OkStatus();
   }
   const bool opens = users.is_enabled() && target.is_open;
-  if (opens && !target.is_forced) {
+  if (opens && !target.may_be_open) {
     return absl::InvalidArgumentError(absl::StrCat(
         "the source required authentication, but ", why,
         " cannot import its users, so the data would be open to every client; "
-        "add users to the configuration (`distdb user`), or pass --force"));
+        "add users to the configuration (`distdb user`), or pass "
+        "--allow_unauthenticated"));
   }
   report(absl::StrCat("users and roles are not restored, since ", why,
                       " has only the users of its configuration files"));

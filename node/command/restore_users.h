@@ -16,15 +16,20 @@ namespace distdb {
 // Whether a cluster with this status (`distdb status`) has a total order of writes.
 bool HasOrderedLog(absl::string_view status);
 
+bool HasGrants(absl::string_view status);
+
 struct RestoreTarget {
   std::string status;
   bool is_open = false;  // It serves clients that have not authenticated.
   int closed_nodes = 0;  // Those that were seen not to.
-  bool is_forced = false;
+  // What the operator has accepted.
+  bool may_be_open = false;
+  bool may_activate_users = false;
 };
 
 // Before anything is written. If the cluster cannot have replicated users, this reports it and
-// clears `users`; but unless forced, it fails if the data would then lose its protection.
+// clears `users`. Unless the operator has accepted that, it fails if the data would then lose its
+// protection, or if users would get access that the source may never have authenticated.
 absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
                         const ReportLine& report);
 

@@ -1,5 +1,7 @@
 #include "node/command/verify_command.h"
 
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
@@ -53,6 +55,20 @@ absl::StatusOr<std::string> ReadStartOf(const std::string& path) {
   file.read(bytes.data(), kProofBytesMax);
   bytes.resize(static_cast<size_t>(file.gcount()));
   return bytes;
+}
+
+absl::StatusOr<std::string> ReadSignatureLine(const std::string& path) {
+  const absl::StatusOr<std::string> bytes = ReadStartOf(path);
+  return bytes.ok() ? DecodeText(path, *bytes) : bytes;
+}
+
+// Reads `backup` to its end.
+absl::StatusOr<std::string> DigestOfPages(BackupReader& backup) {
+  for (PagesDigest pages;;) {
+    const auto page = backup.Next(&pages);
+    if (!page.ok()) return page.status();
+    if (!page->has_value()) return pages.Finish();
+  }
 }
 
 // One node, as the operator's folder has it.
@@ -136,8 +152,7 @@ int VerifyBackup(const std::string& path) {
     return Fail(kExitBadUsage, status);
 
   const std::string signature_path = SignaturePath(path);
-  absl::StatusOr<std::string> line = ReadStartOf(signature_path);
-  if (line.ok()) line = DecodeText(signature_path, *line);
+  const absl::StatusOr<std::string> line = ReadSignatureLine(signature_path);
   if (!line.ok())
     return Fail(kExitFailed, absl::StrCat(line.status().message(),
                                           "; only backups that `distdb backup` "
@@ -151,13 +166,9 @@ int VerifyBackup(const std::string& path) {
             signature_path, " was not signed by node ", id,
             " of this cluster; if it has been replaced since, see --earlier"));
   }
-  PagesDigest pages;
-  for (bool has_more = true; has_more;) {
-    const auto page = (*reader)->Next(&pages);
-    if (!page.ok()) return Fail(kExitFailed, page.status());
-    has_more = page->has_value();
-  }
-  if (pages.Finish() != said->pages)
+  const absl::StatusOr<std::string> pages = DigestOfPages(**reader);
+  if (!pages.ok()) return Fail(kExitFailed, pages.status());
+  if (*pages != said->pages)
     return Fail(kExitFailed,
                 absl::StrCat(path, " is not the backup that node ", id,
                              " has signed; do not restore it"));
@@ -172,6 +183,26 @@ int VerifyBackup(const std::string& path) {
 }
 
 }  // namespace
+
+absl::StatusOr<bool> HasMatchingSignature(const std::string& path) {
+  const std::string signature_path = SignaturePath(path);
+  if (access(signature_path.c_str(), F_OK) != 0) return false;
+  const absl::StatusOr<std::string> line = ReadSignatureLine(signature_path);
+  if (!line.ok()) return line.status();
+  const std::optional<BackupAttestation> said =
+      BackupAttestation::ReadUnverified(*line);
+  if (said.has_value() && !IsEtcdSnapshot(path)) {
+    const auto reader = BackupReader::Open(path);
+    if (!reader.ok()) return reader.status();
+    const absl::StatusOr<std::string> pages = DigestOfPages(**reader);
+    if (!pages.ok()) return pages.status();
+    if (*pages == said->pages) return true;
+  }
+  return absl::DataLossError(
+      absl::StrCat(path, " does not match the signature in ", signature_path,
+                   ", so one of them has been replaced; use another backup, or "
+                   "move the signature away if you trust this one"));
+}
 
 int RunVerify(const std::vector<std::string>& arguments) {
   const std::string path = ResolvePath(arguments[0]);

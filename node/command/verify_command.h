@@ -7,7 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
+
 namespace distdb {
+
+// Whether a signature lies beside the backup at `path`. Fails if that is not the signature of this
+// backup. It does not check who has made the signature, which takes a trusted key.
+absl::StatusOr<bool> HasMatchingSignature(const std::string& path);
 
 int RunVerify(const std::vector<std::string>& arguments);
 

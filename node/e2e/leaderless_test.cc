@@ -92,7 +92,7 @@ TEST(LeaderlessTest, AWriteRefusedForTombstonesNamesTheAbsentMember) {
       Eventually([&] { return absl::StrContains(cluster.Told(1), cause); }));
 }
 
-TEST(LeaderlessTest, ABackupOrRestoreAtANodeThatIsCutOffWarns) {
+TEST(LeaderlessTest, ABackupOrRestoreAtANodeThatIsCutOffSaysSo) {
   for (const ReplicationMode mode : {BRACHA, BROADCAST}) {
     TestCluster cluster(2, "", mode);
     const TempDir files;
@@ -103,7 +103,7 @@ TEST(LeaderlessTest, ABackupOrRestoreAtANodeThatIsCutOffWarns) {
     EXPECT_EQ(whole.err, "");
     cluster.Kill(2);
     const Finished alone = RunDistdb({"backup", files.path() + "/alone", dir});
-    EXPECT_EQ(alone.exit, (ChildExit{0, 0}));
+    EXPECT_EQ(alone.exit, (ChildExit{1, 0}));
     EXPECT_THAT(alone.err, HasSubstr("node 1 cannot reach node 2"));
     if (mode == BRACHA) continue;  // It refuses writes.
     EXPECT_THAT(

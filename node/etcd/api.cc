@@ -21,6 +21,7 @@
 #include "absl/strings/strip.h"
 #include "core/service/command_bytes.h"
 #include "core/service/stall.h"
+#include "core/store/restore_state.h"
 #include "node/api/network.h"
 #include "node/backup/etcd_converter.h"
 #include "node/etcd/messages.h"
@@ -38,6 +39,8 @@ constexpr size_t kPauseBytes = 1024 * 1024;
 // of all values, and how often the event loop polls their threads.
 constexpr size_t kConvertersMax = 2;
 constexpr Duration kConverterPoll = 2 * kMillisecond;
+// A backup job should outlast a leader change or a long write.
+constexpr Duration kSnapshotBarrierTimeout = 30 * kSecond;
 
 bool IsWatch(const EtcdMethod& method) { return method.name == "watch"; }
 bool IsKeepAlive(const EtcdMethod& method) {
@@ -213,7 +216,7 @@ absl::Status EtcdApi::Dispatch(StreamId id, const User* user,
   } else if (MessageAs<pb::SnapshotRequest>(request) != nullptr) {
     if (!HasUnrestricted(user, kRightToBackUp))
       return service::PermissionDenied();
-    return BeginSnapshot(id);
+    AwaitFreshSnapshot(id);
   } else {
     const std::shared_ptr response = NewResponse(stream, service_.revision());
     admin_.Handle(user, request, *response,
@@ -460,6 +463,28 @@ Time EtcdApi::NextDeadline() const {
     deadline = std::min(deadline, Now() + kConverterPoll);
   }
   return deadline;
+}
+
+void EtcdApi::AwaitFreshSnapshot(StreamId id) {
+  const auto begin = [this, id] {
+    if (Find(id) == nullptr) return;
+    if (const absl::Status begun = BeginSnapshot(id); !begun.ok())
+      Finish(id, begun);
+  };
+  // With this code etcdctl fails. With most others it would retry for ever.
+  const absl::Status may_be_stale = absl::FailedPreconditionError(
+      "this node cannot confirm with a quorum that it has all acknowledged "
+      "writes; retry, use another node, or save its data with `distdb backup "
+      "--stale`");
+  // Without a total order there is no barrier, but a node knows when it is cut off.
+  if (!backend_.replica().HasLog())
+    return options_.has_quorum() ? begin() : Finish(id, may_be_stale);
+  service_.gate().Read(
+      id, {.timeout = kSnapshotBarrierTimeout, .allowed = kOfBackup.allowed},
+      [begin](const StoreView&) { begin(); },
+      [this, id, may_be_stale](const absl::Status& why) {
+        Finish(id, IsRestoreInProgress(why) ? why : may_be_stale);
+      });
 }
 
 absl::Status EtcdApi::BeginSnapshot(StreamId id) {

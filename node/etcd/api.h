@@ -100,6 +100,8 @@ class EtcdApi : private service::Host {
     std::function<absl::Status()> check_stale_read = [] {
       return absl::OkStatus();
     };
+    // Whether enough nodes are connected for a write to commit.
+    std::function<bool()> has_quorum = [] { return true; };
     std::function<Time()> clock = EventLoop::ReadClock;
     std::function<uint64_t()> term;
     // See service::Host.
@@ -186,6 +188,8 @@ class EtcdApi : private service::Host {
   void SendPart(StreamId id, Revision revision, service::RangePart part);
   void FillHeader(Revision revision,
                   etcdserverpb::ResponseHeader& header) const;
+  // Begins the snapshot once this node has all acknowledged writes, or fails the call.
+  void AwaitFreshSnapshot(StreamId id);
   absl::Status BeginSnapshot(StreamId id);
   // Ends one whose client has stopped reading. False: there is none.
   bool EndStalledSnapshot();

@@ -515,7 +515,7 @@ void Operator::BackUpSurvivor() {
       "a node without a quorum acknowledges a write");
   story_.Expect(Own().commands, Run({"status"}).status != 0,
                 "status succeeds without a quorum");
-  InsistOnBackup({"backup", "survivor-backup"});
+  InsistOnBackup({"backup", "survivor-backup", "--stale"});
   for (Node* const node : others) --node->holds;
 }
 

@@ -117,7 +117,7 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
   };
   if (plan.endpoints > 0 && dice.OneIn(2)) {
     at_target.Insist({"grant", "app", "--quota=600", "--yes"});
-    at_target.Run({"restore", kBackupFile});
+    at_target.Run({"restore", kBackupFile, "--activate_users"});
     story.Expect(Own().whole_restore, Persist(plan, is_empty),
                  "a restore that cannot fit has begun");
     at_target.Insist({"grant", "app", "--quota=100MiB", "--yes"});
@@ -130,7 +130,7 @@ void RestoreAndCheck(const Plan& plan, Dice dice, Cluster& source,
   const Plan with_faults = RepeatFaults(plan, dice.For("faults"), host.now());
   Faults faults(with_faults, /*workload=*/nullptr, &target, &host, &story);
   faults.Start();
-  at_target.Insist({"restore", kBackupFile}, is_whole);
+  at_target.Insist({"restore", kBackupFile, "--activate_users"}, is_whole);
   story.Expect(Own().commands, Persist(plan, is_whole),
                "a restore has succeeded, but keys are missing");
   for (host::Process* const observer : observers) host.Kill(*observer);

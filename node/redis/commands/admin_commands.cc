@@ -222,6 +222,13 @@ TaskPtr ParseBackup(CommandArguments& arguments,
                                         reply);
                            });
   }
+  if (absl::EqualsIgnoreCase(arguments.back(), "barrier")) {
+    // A linearizable read of nothing, which needs no grant.
+    return MakeStoreLookup({.allowed = kOfBackup.allowed},
+                           [](const StoreView&, std::string& reply) {
+                             AppendSimple("OK", reply);
+                           });
+  }
   const std::optional<BackupDetail> detail =
       arguments.size() >= 3 ? ReadBackupDetail(arguments[2])
                             : BackupDetail::kKeys;

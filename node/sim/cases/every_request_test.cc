@@ -387,7 +387,8 @@ TEST_F(EveryRequestTest, ANodeWithoutAQuorumServesOnlyLocalReads) {
                {"OK", kSubscriptions},
                {"OK", kWatches},
                {"OK", kLocalReads},
-               {"OK", kBackups},
+               {"OK", "distdb.backup"},
+               {"FAILED_PRECONDITION", "Snapshot"},
                {"UNAVAILABLE", kScripts},
                // The node itself finds that their target is unknown, or down.
                {"OK", "MemberRemove"},

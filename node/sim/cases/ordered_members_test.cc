@@ -307,7 +307,7 @@ TEST_F(OrderedMembersTest, TheSurvivorsOfTwoLostDisksGiveABackup) {
   }
   EXPECT_EQ(Run({"status", Dir()}).exit.code, 1);
   const Finished backup = Run({"backup", dir_.path() + "/backup", Dir()});
-  EXPECT_EQ(backup.exit.code, 0) << backup.err;
+  EXPECT_EQ(backup.exit.code, 1) << backup.err;
   EXPECT_THAT(backup.err, HasSubstr("may lack acknowledged writes"));
   EXPECT_THAT(ReadFile(dir_.path() + "/backup"), HasSubstr("alice"));
 }
