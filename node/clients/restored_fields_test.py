@@ -153,7 +153,7 @@ class RestoredFieldsTest(unittest.TestCase):
             target.operate('backup', file)
 
     def test_an_etcd_snapshot_keeps_all_revisions_and_turns_expiries_into_leases(self) -> None:
-        file, wanted = self.back_up('raft', '--format=etcd')
+        file, wanted = self.back_up('raft', '--format=etcd', '--skip_damaged')
         del wanted[b'']  # etcd cannot hold it.
         target = self.enterContext(Store(DISTDB, mode='ordered'))
         target.operate('restore', file)

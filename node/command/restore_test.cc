@@ -89,7 +89,7 @@ TEST(RestoreTest, WhatCannotFitIsRefusedAndWhatMayNotGetsAWarning) {
       "refused");
   EXPECT_EQ(
       verdict(901, "memory_max: 1000\nmemory_used: 100\nkeys: 1\n", false),
-      "fits");
+      "warns");
   EXPECT_EQ(verdict(1'000, "disk_free_bytes: 3000\n"), "fits");
   EXPECT_EQ(verdict(1'000, "disk_free_bytes: 1000\n"), "warns");
   EXPECT_EQ(verdict(1'001, "disk_free_bytes: 1000\n"), "refused");

@@ -492,12 +492,23 @@ TEST_F(EtcdGatewayTest, ASnapshotNeedsTheBackupPermissionForAllKeys) {
          {.name = "some", .rights = kRightToBackUp, .keys = {"a*"}},
          {.name = "writer"}});
   Post({.path = "/v3/maintenance/snapshot", .client = "all"});
+  Reply(absl::OkStatus());
+  api_->Tick();
   EXPECT_THAT(http_.said, HasSubstr("blob"));
   for (const char* name : {"some", "writer"}) {
     EXPECT_EQ(
         CodeOf(Post({.path = "/v3/maintenance/snapshot", .client = name})),
         403);
   }
+}
+
+TEST_F(EtcdGatewayTest, ASnapshotFailsForGoodIfItsReadBarrierDoes) {
+  const HttpId id = Post("/v3/maintenance/snapshot", "{}");
+  ASSERT_EQ(asked_.size(), 1u);
+  EXPECT_FALSE(std::get<Get>(asked_[0].command).stale);
+  Reply(absl::DeadlineExceededError("no quorum"));
+  EXPECT_EQ(CodeOf(id), 400) << "etcdctl would retry a 503 for ever";
+  EXPECT_EQ(http_.said, "");
 }
 
 TEST_F(EtcdGatewayTest, LargeReadsWaitInOrderUntilEarlierAnswersAreSent) {
