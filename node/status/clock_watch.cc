@@ -17,8 +17,11 @@ std::string TellOffset(NodeId node, Duration offset) {
 WallTime ClockWatch::Hear(NodeId peer, WallTime shows, Time now) {
   // No clock shows that; core takes no notice of it, either.
   if (shows <= WallTime(0)) return WallTime(0);
+  // The year 2223. It leaves room to add the time that passes here.
+  constexpr WallTime kLatestShown{8'000'000'000 * kSecond};
   Told& told = told_[peer];
-  told.ahead[told.count++ % kTold] = shows.value() - now.value();
+  told.ahead[told.count++ % kTold] =
+      std::min(shows, kLatestShown).value() - now.value();
   const size_t known = std::min(told.count, kTold);
   return WallTime(
       now.value() +

@@ -18,6 +18,12 @@ TEST(ClockWatchTest, WhatWasToldLateDoesNotMakeAClockWrong) {
   EXPECT_EQ(watch.Hear(kPeer, Wall(102), Now(6)), Wall(106));
 }
 
+TEST(ClockWatchTest, TheLargestTimeThatAPeerCanSendDoesNotOverflow) {
+  ClockWatch watch;
+  const WallTime first = watch.Hear(kPeer, WallTime(INT64_MAX), Now(1));
+  EXPECT_GT(watch.Hear(kPeer, Wall(102), Now(2)), first);
+}
+
 TEST(ClockWatchTest, AClockThatGoesBackIsFollowedAfterAWhile) {
   ClockWatch watch;
   watch.Hear(kPeer, Wall(3'700), Now(0));
