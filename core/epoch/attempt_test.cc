@@ -149,6 +149,11 @@ TEST_F(AttemptTest, SwitchesAfterThreeRemainingKeepersAndThreeAcceptors) {
 TEST(EpochReportTest, HoldsOnlyWhatAMemberCouldWrite) {
   EXPECT_TRUE(IsValidReport(RunOf("k", "12345"), 5));
   EXPECT_FALSE(IsValidReport(RunOf("k", "123456"), 5));
+  EXPECT_TRUE(IsValidReport(RunOf(std::string(kKeyBytesMax, 'k'), "v"), 5));
+  for (const size_t more : {kKeyBytesMax, size_t{1} << 24}) {
+    EXPECT_FALSE(IsValidReport(
+        RunOf("k", "v") + RunOf("k" + std::string(more, '\0'), "v"), 5));
+  }
   std::string time;
   AppendTime(time, 1);
   EXPECT_FALSE(IsValidReport(time, 5));

@@ -88,8 +88,7 @@ bool IsValidReport(absl::string_view report, size_t value_bytes_max) {
     return false;
   for (const auto& [key, entry] : store.entries()) {
     is_valid &=
-        key.size() <= kKeyBytesMax && entry.value.size() <= value_bytes_max &&
-        entry.expires_at >= 0 &&
+        entry.value.size() <= value_bytes_max && entry.expires_at >= 0 &&
         (entry.expires_at <= kExpiryMax || entry.expires_at == kNoExpiry);
   }
   return is_valid;

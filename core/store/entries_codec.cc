@@ -263,6 +263,8 @@ absl::Status Parse(absl::string_view bytes, Store* store,
         (ReadName(entry.value.inline_bytes(), item) &&
          (store == nullptr || TakeNamed(item, values, entry.value)));
     const bool is_whole = reader.ok() && has_its_value &&
+                          key.size() <= kKeyBytesMax &&
+                          entry.value.size() <= kValueBytesCeiling &&
                           (is_entry ? entry.version.seq != Seq(0) &&
                                           EntryRecord::HasRoomFor(entry.version)
                                     : ParseOther(kind, entry.version, key,

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 
 #include "core/fields.h"
 #include "gtest/gtest.h"
@@ -54,6 +55,28 @@ TEST(EntriesCodecTest, RefusesAnItemWithOneMalformedField) {
   for (const auto& each : cases) {
     EXPECT_TRUE(each.good.Decode().ok()) << &each - cases;
     EXPECT_TRUE(absl::IsDataLoss(each.bad.Decode())) << &each - cases;
+  }
+}
+
+TEST(EntriesCodecTest, RefusesAnOversizedKeyOrValueInEveryKindOfItem) {
+  using enum EntryKind;
+  const std::pair<EntryKind, size_t> kinds_and_numbers[] = {
+      {kValue, 0},  {kTombstone, 0}, {kExpires, 1},   {kOfHistory, 5},
+      {kChange, 4}, {kCreation, 0},  {kLeaseVotes, 1}};
+  for (const auto& [kind, numbers] : kinds_and_numbers) {
+    SCOPED_TRACE(static_cast<int>(kind));
+    RawItem item{kind, 1, 0, std::string(kKeyBytesMax, 'k'), "", numbers};
+    EXPECT_TRUE(item.Decode().ok());
+    // An EntryRecord would keep only 24 bits of the second size.
+    for (const size_t size : {kKeyBytesMax + 1, (size_t{1} << 24) + 2}) {
+      item.key.resize(size);
+      EXPECT_TRUE(absl::IsDataLoss(item.Decode())) << size;
+    }
+    item.key = "k";
+    item.value.resize(kValueBytesCeiling);
+    EXPECT_EQ(item.Decode().ok(), kind != kLeaseVotes);
+    item.value += 'v';
+    EXPECT_TRUE(absl::IsDataLoss(item.Decode()));
   }
 }
 

@@ -95,6 +95,7 @@ size_t EntryRecord::Room() const {
 }
 
 EntryRecord* EntryRecord::New(absl::string_view key, const Entry& entry) {
+  DISTDB_CHECK(key.size() < size_t{1} << 24, "the key's size fits its field");
   const PackedLineage lineage(entry.lineage);
   void* const room = ::operator new(Room(key.size(), lineage.size(), entry));
   auto* const record = new (room) EntryRecord();

@@ -9,6 +9,18 @@
 #include "core/store/entry_codec.h"
 
 namespace distdb::transfer {
+namespace {
+
+// Whether ReadRun could have made it. A snapshot has other items too.
+bool HasOnlyEntries(absl::string_view run) {
+  bool has_others = false;
+  const absl::Status syntax = VisitEntries(run, [&](const EntryItem& item) {
+    has_others |= item.kind > EntryKind::kExpires || item.stored_size > 0;
+  });
+  return syntax.ok() && !has_others;
+}
+
+}  // namespace
 
 Entry TombstoneOf(const Entry& entry) {
   return {.version = entry.version, .deleted = true, .value = {}};
@@ -21,10 +33,13 @@ bool ReadRangeReply(absl::string_view bytes, const Range& range,
   Collected told = Collected::Unknown();
   if (reader.remaining() > 0) reader(told);
   if (collected != nullptr) *collected = std::move(told);
-  return reader.ok() && reader.remaining() == 0 &&
-         (!answer.last.has_value() || range.Contains(*answer.last)) &&
-         CheckEntries(answer.entries).ok() &&
-         CheckEntries(answer.doubtful).ok();
+  // The next question starts after `last`, and must fit into a frame.
+  const bool has_valid_end =
+      !answer.last.has_value() ||
+      (answer.last->size() <= kKeyBytesMax && range.Contains(*answer.last));
+  return reader.ok() && reader.remaining() == 0 && has_valid_end &&
+         answer.positions.size() <= size_t{kNodesMax} &&
+         HasOnlyEntries(answer.entries) && HasOnlyEntries(answer.doubtful);
 }
 
 Run ReadRun(const Store& store, const Floor& floor, const Range& range,

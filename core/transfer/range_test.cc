@@ -1,6 +1,8 @@
 #include "core/transfer/range.h"
 
+#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "core/fields.h"
@@ -91,6 +93,31 @@ TEST(RangeTest, AnExpiredKeyOfAnEarlierEpochIsLeftOut) {
                       .expires_at = 5});
   EXPECT_EQ(ReadRun(store, kFloor, Range{.time = 4}, 1'000).keys, 1u);
   EXPECT_EQ(ReadRun(store, kFloor, Range{.time = 6}, 1'000).keys, 0u);
+}
+
+TEST(RangeTest, AnAnswerKeepsToTheLimitsOfWhatAStoreHolds) {
+  const auto is_valid = [](const RangeReply& sent) {
+    RangeReply read;
+    return ReadRangeReply(ToPayload(sent).bytes(), Range(), read);
+  };
+  const auto run_of = [](const std::string& key) {
+    std::string run;
+    AppendEntry(run, key, {.version = {Timestamp(1), NodeId(0), Seq(1), 0}});
+    return run;
+  };
+  const std::string longest(kKeyBytesMax, 'k');
+  EXPECT_TRUE(is_valid({.last = longest,
+                        .entries = run_of(longest),
+                        .doubtful = run_of(longest),
+                        .positions = std::vector<uint64_t>(kNodesMax)}));
+  EXPECT_FALSE(is_valid({.last = longest + "k"}));
+  EXPECT_FALSE(is_valid({.positions = std::vector<uint64_t>(kNodesMax + 1)}));
+  std::string time;
+  AppendTime(time, 1);
+  for (const std::string& run : {run_of(longest + "k"), time}) {
+    EXPECT_FALSE(is_valid({.entries = run}));
+    EXPECT_FALSE(is_valid({.doubtful = run}));
+  }
 }
 
 // Other versions of distdb have to read them.
