@@ -17,6 +17,7 @@
 #include "sim/world/message_slab.h"
 #include "sim/world/node_clock.h"
 #include "sim/world/rare_events.h"
+#include "sim/world/repair_watch.h"
 
 namespace distdb::sim {
 
@@ -47,7 +48,7 @@ struct Host {
   Time synced_at{0};  // The last fsync was complete then.
   HeldBack<HeldMessage> held = {};
   OwedTick owed = {};
-  Time awaits_repair_since = kNever;  // By its own clock.
+  RepairWatch repair = {};
 
   // By peer: when this node is to hear what its clock shows. Empty: at once.
   std::vector<Time> hears_clock_at = {};

@@ -180,7 +180,7 @@ void Nodes::Start(NodeId node) {
   host.clock.Begin(run_.now());
   host.hears_clock_at.assign(hosts_.size(), Time(0));
   host.owed = OwedTick();
-  host.awaits_repair_since = kNever;
+  host.repair = RepairWatch();
   for (Observer* observer : run_.audience.all()) {
     observer->OnStart(run_.now(), node, host.disk.records());
   }

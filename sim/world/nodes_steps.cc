@@ -8,7 +8,6 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "core/message.h"
-#include "core/replica/apply_loop.h"
 #include "sim/plan/must_succeed.h"
 #include "sim/world/check_handler.h"
 #include "sim/world/nodes.h"
@@ -47,18 +46,13 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
     const ValueDamage::Scope damage(run_, *host.replica);
     host.replica->Step(event, effects_);
   } catch (const ValueLost&) {
-    // Every copy may be damaged. A node that has waited long enough may exit, and is restarted.
-    if (host.awaits_repair_since >
-        host.owed.told() - ApplyLoop::kRepairPatience)
-      throw;
+    if (!host.repair.MayExit(host.owed.told())) throw;
     stepping_ = kNobody;
     has_effects_ = true;
     return CrashByChance(node, Crash::Kind::kProcess);
   }
-  host.awaits_repair_since =
-      host.replica->AwaitsRepair()
-          ? std::min(host.awaits_repair_since, host.owed.told())
-          : kNever;
+  host.repair.NoteStep(host.owed.told(), effects_,
+                       host.replica->AwaitsRepair());
   DISTDB_CHECK(effects_.next_deadline >= host.owed.told(),
                "a replica waits for nothing that has passed");
   stepping_ = kNobody;
@@ -116,10 +110,17 @@ void Nodes::TellClock(NodeId node, NodeId peer) {
   }
   if (has_effects_) effects_.Clear();
   host.replica->Step(clock, effects_);
-  // A real node whose repair is overdue would now recover as after a lost disk. This one waits on.
-  if (host.awaits_repair_since <= host.owed.told() - ApplyLoop::kRepairOverdue)
-    effects_.differs = false;
-  DISTDB_CHECK(!effects_.differs, "no bit flips in a simulated memory");
+  host.repair.NoteMarks(clock);
+  // A real node would now recover as after a lost disk. This one waits on.
+  if (std::exchange(effects_.differs, false)) {
+    const Replica& replica = *host.replica;
+    DISTDB_CHECK(replica.AwaitsRepair(), "no bit flips in a simulated memory");
+    const NodeSet up = replica.Voters().Where(
+        [&](NodeId voter) { return voter == node || replica.View(voter).up; });
+    DISTDB_CHECK(
+        host.repair.MayDiscardLog(host.owed.told(), replica.Voters(), up),
+        "a node gives up on a repair only if the others can replace its log");
+  }
   has_effects_ = !effects_.empty();
   for (Observer* observer : run_.audience.watchers()) {
     observer->OnClock(run_.now(), node, clock);
