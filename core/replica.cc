@@ -344,6 +344,16 @@ const Grants* Replica::grants() const {
 bool Replica::HandleMessage(const Receive& receive, Effects& effects) {
   const auto& [from, message] = receive;
   switch (message.kind) {
+    case MessageKind::kSend: {
+      replicator_->HandleMessage(from, message, effects);
+      // The origin may acknowledge this write long before it is applied here. But it may also have
+      // shown it to this node alone, so the timestamp is only hearsay.
+      const Timestamp timestamp = TimestampOfBatch(message.payload.bytes());
+      if (!MayTransact() && effects.faults.empty() &&
+          message.instance.epoch == config_.epoch && timestamp < kHearsayEnd)
+        clock_.Hear(timestamp);
+      return false;
+    }
     case MessageKind::kCompare:
       if (!replicator_->MaySkip()) break;
       recovery_->HandleCompare(from, message, effects);
@@ -373,10 +383,7 @@ bool Replica::HandleMessage(const Receive& receive, Effects& effects) {
                          {.kind = MessageKind::kSend,
                           .instance = id,
                           .payload = message.payload}};
-      if (MayHandle(send, effects)) {
-        replicator_->HandleMessage(from, send.message, effects);
-      }
-      return false;
+      return MayHandle(send, effects) && HandleMessage(send, effects);
     }
     default:
       break;

@@ -67,6 +67,44 @@ void ExpectLastWriteWins(Cluster& cluster, const std::vector<int>& writers) {
   }
 }
 
+TEST(TimestampsTest, AWriteWinsOverOneWhoseSendItsNodeHasReceived) {
+  for (const Mode mode : {Mode::kBracha, Mode::kBroadcast}) {
+    Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
+    cluster.Run();
+    const std::string first = PutAt(kHearsayEnd - kSecond, "k", "first");
+    cluster.Step(0, Receive{NodeId(3), SendOf(cluster.Id(3, 1), first)});
+    ASSERT_EQ(cluster.Get(0, "k"), "(nil)");
+    cluster.Put(0, "k", "second");
+    cluster.Tick(0);
+    cluster.Silence(3);
+    SendToAll(cluster, cluster.Id(3, 1), first);
+    cluster.Run();
+    for (int node = 0; node < 3; ++node)
+      EXPECT_EQ(cluster.Get(node, "k"), "second") << "at node " << node;
+  }
+}
+
+// Or a Byzantine node could take one clock so far that no other node votes for its writes.
+TEST(TimestampsTest, OnlyAValidSendWithinTheBoundOnHearsayMovesTheClock) {
+  Cluster cluster(4);
+  cluster.Silence(3);
+  cluster.Run();
+  const Timestamp before = cluster.replica(0).latest_timestamp();
+  const std::string valid = PutAt(kHearsayEnd - 1, "k", "v");
+  InstanceId of_other_epoch = cluster.Id(3, 1);
+  of_other_epoch.epoch = Epoch(of_other_epoch.epoch.value() + 1);
+  for (const Message& send :
+       {SendOf(cluster.Id(3, 1), valid + "trailing"),
+        SendOf(cluster.Id(2, 1), valid), SendOf(of_other_epoch, valid),
+        SendOf(cluster.Id(3, 1), PutAt(kHearsayEnd, "k", "v"))}) {
+    cluster.Step(0, Receive{NodeId(3), send});
+    EXPECT_EQ(cluster.replica(0).latest_timestamp(), before);
+  }
+  cluster.Step(0, Receive{NodeId(3), SendOf(cluster.Id(3, 2), valid)});
+  EXPECT_EQ(cluster.replica(0).latest_timestamp(), kHearsayEnd - 1);
+  ExpectLastWriteWins(cluster, {0, 1, 2});
+}
+
 TEST(TimestampsTest, TheLastWriteWinsWhateverALiarStamps) {
   for (const Timestamp stamp :
        {kClocksEnd - 1, kClocksEnd, kTimestampsEnd - 1, kTimestampsEnd,
