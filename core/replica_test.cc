@@ -1,8 +1,13 @@
 #include "core/replica.h"
 
+#include <cstdint>
+#include <map>
 #include <string>
+#include <tuple>
+#include <utility>
 #include <vector>
 
+#include "core/entry_format.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 
@@ -324,6 +329,48 @@ TEST(ReplicaTest, AWriteInWhosePlaceAnotherOneStandsIsNotAnsweredOk) {
     cluster.Settle();
     ASSERT_EQ(cluster.replies(2).size(), 1u);
     EXPECT_EQ(LastCode(cluster, 2), absl::StatusCode::kDataLoss);
+  }
+}
+
+// Every message arrives twice, so an exchange without end would grow while time stands still.
+TEST(ReplicaTest, NoReplyCallsForAnotherWithoutEnd) {
+  const std::pair<Mode, uint32_t> protocols[] = {
+      {Mode::kBracha, kFirstEntryFormat},
+      {Mode::kBroadcast, kFirstEntryFormat},
+      {Mode::kRaft, kLatestEntryFormat},
+      {Mode::kOrdered, kFirstEntryFormat},
+      {Mode::kOrdered, kLatestEntryFormat}};
+  for (const auto& protocol : protocols) {
+    SCOPED_TRACE(&protocol - protocols);
+    Cluster cluster(4, [&](Config& config) {
+      std::tie(config.mode, config.entry_format) = protocol;
+      config.snapshot_log_bytes = 3'000;
+    });
+    constexpr int kAtOnceMax = 20'000;
+    std::map<Time, int> sent_at;
+    cluster.DropWhere([&](const InFlight& sent) {
+      if (++sent_at[cluster.now()] > kAtOnceMax) return true;
+      cluster.network().push_back(sent);
+      return false;
+    });
+    const auto write_at = [&](int node) {
+      for (int i = 0; i < 10; ++i) {
+        cluster.Put(node, "k" + std::to_string(i), std::string(500, 'v'));
+        cluster.Run(kSecond);
+      }
+    };
+    write_at(0);
+    for (const int node : {1, 2}) {
+      cluster.Crash(node);
+      write_at(0);
+      if (node == 2) cluster.LoseDisk(node);
+      cluster.Restart(node);
+      cluster.Run();
+    }
+    cluster.Put(2, "last", "v");
+    cluster.Run();
+    EXPECT_EQ(cluster.Get(1, "last"), "v");
+    for (const auto& [time, count] : sent_at) EXPECT_LE(count, kAtOnceMax);
   }
 }
 

@@ -10,10 +10,14 @@
 #include <utility>
 #include <vector>
 
+#include "core/ordered/messages.h"
+#include "core/ordered/proofs.h"
 #include "core/rare_event.h"
 #include "gtest/gtest.h"
 #include "sim/adversary/bracha/flood.h"
 #include "sim/adversary/drawn_kinds.h"
+#include "sim/adversary/ordered/tricks.h"
+#include "sim/adversary/stage.h"
 #include "sim/run/run.h"
 #include "sim/world/check_handler.h"
 #include "sim/world/stand_in_digester.h"
@@ -339,6 +343,36 @@ TEST_F(TraitorsTest, TheyVoteForWhatEachNodeHas) {
                   return HeardBoth(victims, MessageKind::kAccept);
                 });
   EXPECT_GT(runs, kSeeds / 2);
+}
+
+// Such replies have no budget, so they must be of a kind that no correct node answers.
+TEST_F(TraitorsTest, TheyReplyToVotesButNotToDiskCertificates) {
+  RunOptions options;
+  options.mode = Mode::kOrdered;
+  options.liars_above_f = 0;
+  options.nodes = 4;
+  Plan plan = PlanOfSeed(1, options);
+  plan.adversaries = AdversarySet::Only(AdversaryName::kDoubleVotes);
+  SeedDriver driver(1);
+  Chooser chooser(&driver);
+  const StandInDigester digester;
+  FaultCounters faults;
+  Stage stage(&plan, &chooser, &digester, &faults);
+  int replies_to_votes = 0;
+  for (uint64_t round = 0; round < 20; ++round) {
+    const Tricks tricks(&stage, round);
+    for (const NodeId from : plan.Replicas()) {
+      const auto replies = [&](ordered::View view) {
+        const Message safe =
+            Tell(ordered::Safe{view, 1}, stage.IdOf(from, Seq(view)),
+                 Payload(ordered::WriteSigned({})));
+        return tricks.Flatter(*plan.liars.begin(), from, safe).has_value();
+      };
+      replies_to_votes += replies(2) ? 1 : 0;
+      EXPECT_FALSE(replies(0));
+    }
+  }
+  EXPECT_GT(replies_to_votes, 0);
 }
 
 TEST_F(AdversaryTest, TheSchedulerKeepsNothingForLong) {

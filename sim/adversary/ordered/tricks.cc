@@ -9,6 +9,7 @@
 #include "core/digest_signer.h"
 #include "core/members.h"
 #include "core/next_members.h"
+#include "core/ordered/disk_certificates.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
@@ -169,6 +170,9 @@ std::optional<Message> Tricks::Hear(const Message& message) const {
 std::optional<Message> Tricks::Flatter(NodeId liar, NodeId from,
                                        const Message& message) const {
   if (!Has(Trick::kFlatters) || !second_.Contains(from)) return std::nullopt;
+  // That is no vote. The tamperer could turn the reply into a query, which is answered with the
+  // same certificate, and no budget would end the exchange.
+  if (ordered::IsDiskCertificate(message)) return std::nullopt;
   if (message.kind == MessageKind::kSafe) {
     const auto safe = ReadNumbers<ordered::Safe>(message.digest);
     ByteReader reader(message.payload.bytes());
