@@ -19,6 +19,7 @@
 #include "core/ordered/quorums.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
+#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
@@ -104,6 +105,51 @@ TEST_F(LaggingVoterTest, ForgetsCompactionsWithTheCheckpointsThatExplainThem) {
   transfer_.MaybeStart(effects_);
   EXPECT_FALSE(attestations_.IsAnyAhead());
   EXPECT_FALSE(attestations_.AreNeededEntriesCompacted());
+}
+
+using LaggingLeaderTest = testing::FormatTest;
+DISTDB_TEST_IN_FORMATS(LaggingLeaderTest, kFirstEntryFormat,
+                       kLatestEntryFormat);
+
+// Node 1 leads, and commits with the votes of node 3, which then fails, and of one voter that
+// learns of no commit. The fourth voter misses everything. Either of these leads next.
+TEST_P(LaggingLeaderTest, StartsItsViewAlthoughOnlyOneVoterKnowsTheCommits) {
+  const std::pair<int, Index> cases[] = {{0, 2}, {0, 4}, {2, 2}, {2, 4}};
+  for (const auto& each : cases) {
+    SCOPED_TRACE(&each - cases);
+    const int cut_off = each.first;
+    const Index commits = each.second;
+    testing::Cluster cluster(4, [](Config& config) {
+      testing::UseOrdered(config);
+      config.ordered.uncommitted_entries = 4;
+    });
+    cluster.Run(2 * kSecond);
+    cluster.DropWhere([cut_off](const testing::InFlight& sent) {
+      return sent.to == cut_off || (sent.to == 2 - cut_off &&
+                                    sent.message.kind == MessageKind::kAccept);
+    });
+    for (Index i = 0; i < commits; ++i) {
+      cluster.Put(1, "k", std::to_string(i));
+      cluster.Run(kMillisecond);
+    }
+    const Inspector next_leader = EngineAt(cluster, 2);
+    ASSERT_EQ(EngineAt(cluster, 1).decided(), next_leader.decided() + commits);
+
+    cluster.Crash(3);
+    cluster.DropWhere([](const testing::InFlight& sent) {
+      return sent.message.kind != MessageKind::kGiveUp &&
+             sent.message.kind != MessageKind::kLeft;
+    });
+    // Only node 1 accepts its own, which the next view must therefore keep.
+    for (const int node : {0, 1, 2}) cluster.Put(node, "k", "waits");
+    for (int i = 0; i < 1'000 && next_leader.view() == 1; ++i)
+      cluster.Run(10 * kMillisecond);
+    cluster.DropWhere(nullptr);
+    cluster.Put(0, "last", "v");
+    cluster.Run();
+    EXPECT_EQ(cluster.Get(2, "last"), "v");
+    EXPECT_EQ(next_leader.view(), 2u);
+  }
 }
 
 // Node 0 of four receives only what the test sends it.

@@ -469,13 +469,19 @@ LogFetcher::Failure LogFetcher::HandleEntry(NodeId from, const Message& message,
 Index LogFetcher::ProvenIndex() {
   Index proven = node_.KnownCommitIndex();
   if (IsFetching(node_.installed_view())) return proven;
+  std::vector<Index> accepted = {node_.log.accepted_index()};
   // A view-change message proves the initial log of an earlier view.
   for (const NodeId voter : node_.OtherVoters()) {
     const Witness* const witness = messages_.WitnessOf(voter);
     if (witness == nullptr || witness->view < node_.installed_view()) continue;
     proven = std::max(proven, witness->begun.index);
+    accepted.push_back(witness->last());
   }
-  return proven;
+  if (node_.HasProtocol2()) return proven;
+  // In protocol 1 a voter accepts a window past commits that no other correct voter may know of.
+  // But f + 1 of them have accepted those entries.
+  return std::max(proven,
+                  Largest(std::move(accepted), node_.quorums().faults + 1));
 }
 
 bool LogFetcher::AppendToDraft(Entry entry) {

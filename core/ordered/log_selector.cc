@@ -17,6 +17,21 @@
 #include "core/types.h"
 
 namespace distdb::ordered {
+namespace {
+
+// Whether the node lacks that log, and it exceeds what may be uncommitted there.
+bool IsFarAhead(const NodeState& node, const LogFetcher& fetcher,
+                const Place& head) {
+  if (node.log.Has(head)) return false;
+  const Index commit = node.log.commit_index();
+  const size_t bytes_max =
+      UncommittedBytesMax(node.config, node.others().size() + 2);
+  const Draft* const draft = fetcher.DraftOf(head);
+  return head.index > commit + node.Window() ||
+         (draft != nullptr && draft->BytesAfter(commit) > bytes_max);
+}
+
+}  // namespace
 
 std::optional<LogSelector::Selection> LogSelector::Select(
     const std::vector<Witness>& witnesses, bool is_strict, Effects& effects) {
@@ -25,7 +40,19 @@ std::optional<LogSelector::Selection> LogSelector::Select(
   const int missing = quorums.nodes - static_cast<int>(witnesses.size());
   if (missing + quorums.faults - 1 >= quorums.decides) return std::nullopt;
 
-  const std::vector<Candidate> candidates = Candidates(witnesses);
+  std::vector<Candidate> candidates = Candidates(witnesses);
+  // The others may refuse to fetch a log that ends far past this node's commit index. In protocol
+  // 2, the reports of f + 1 voters raise that index. In protocol 1, a single voter may know of the
+  // commits, so its log is the last resort. The shortest comes first, as it is refused least.
+  const auto far = std::stable_partition(
+      candidates.begin(), candidates.end(), [this](const Candidate& each) {
+        return !IsFarAhead(node_, fetcher_, each.head);
+      });
+  if (is_strict || node_.HasProtocol2()) {
+    candidates.erase(far, candidates.end());
+  } else {
+    std::reverse(far, candidates.end());
+  }
   for (const auto& [head, holder] : candidates) {
     if (head.index < log_.commit_index() || IsForged(head) ||
         !fetcher_.Holds(head)) {
@@ -43,15 +70,23 @@ std::optional<LogSelector::Selection> LogSelector::Select(
     return std::nullopt;
   const size_t evidence = 2 * witnesses.size() + (is_strict ? 0 : 1);
   if (std::exchange(evidence_, evidence) != evidence) fetched_.clear();
-  for (const auto& [head, holder] : candidates) {
-    if (holder == nullptr || IsForged(head) || fetcher_.Holds(head) ||
-        absl::c_linear_search(fetched_, head) ||
-        FindEnough(quorums, witnesses, ClaimedLog(*holder)).empty()) {
-      continue;
+  // A message has no digests before its sender's commit index. If this node lacks those entries,
+  // only a fetch shows whether they are the ones that other voters have accepted.
+  for (const bool is_guess : {false, true}) {
+    if (is_guess && is_strict) break;
+    for (const auto& [head, holder] : candidates) {
+      if (holder == nullptr || IsForged(head) || fetcher_.Holds(head) ||
+          absl::c_linear_search(fetched_, head)) {
+        continue;
+      }
+      Line line = ClaimedLog(*holder);
+      if (is_guess)
+        line.forgotten = std::max(line.forgotten, holder->base.index);
+      if (FindEnough(quorums, witnesses, line).empty()) continue;
+      fetched_.push_back(head);
+      fetcher_.Fetch({node_.view(), head}, holder->node, effects);
+      return std::nullopt;
     }
-    fetched_.push_back(head);
-    fetcher_.Fetch({node_.view(), head}, holder->node, effects);
-    break;
   }
   return std::nullopt;
 }
@@ -82,16 +117,6 @@ std::vector<LogSelector::Candidate> LogSelector::Candidates(
     candidates.push_back({witness.LastPlace(), &witness});
     candidates.push_back({witness.begun});
   }
-  // The others would refuse to fetch so much. If the initial log has to be that
-  // long, a later leader holds it already.
-  const size_t bytes_max =
-      UncommittedBytesMax(node_.config, node_.others().size() + 2);
-  std::erase_if(candidates, [&](const Candidate& each) {
-    if (log_.Has(each.head)) return false;
-    const Draft* const draft = fetcher_.DraftOf(each.head);
-    return each.head.index > commit + node_.Window() ||
-           (draft != nullptr && draft->BytesAfter(commit) > bytes_max);
-  });
   std::stable_sort(candidates.begin(), candidates.end(),
                    [](const Candidate& a, const Candidate& b) {
                      return a.head.index > b.head.index;
