@@ -64,6 +64,28 @@ TEST_F(PlainCallsTest, ANodeWithoutItsDataServesNothing) {
       absl::IsUnavailable(ErrorOf(Read{{all_}, /*serializable=*/true})));
 }
 
+TEST_F(PlainCallsTest, AModeWithoutALogServesOnlySerializableReads) {
+  has_log_ = false;
+  const etcd::Range range{all_};
+  for (const Request& read :
+       {Request(Read{range}), Request(Read{{.keys = {"health", "z"}}}),
+        Request(Transact{{.success = {{range}}}})}) {
+    const absl::Status error = ErrorOf(read);
+    EXPECT_TRUE(absl::IsUnimplemented(error)) << error;
+    for (const char* remedy : {"serializable Range", "--mode=ordered"})
+      EXPECT_NE(error.message().find(remedy), std::string::npos) << error;
+  }
+  EXPECT_TRUE(ErrorOf(Read{range, /*serializable=*/true}).ok());
+}
+
+TEST_F(PlainCallsTest, AModeWithoutALogPassesTheHealthCheckOfEtcdctl) {
+  has_log_ = false;
+  const Read check{{.keys = {"health"}}};
+  EXPECT_EQ(ErrorOf(check), PermissionDenied());
+  const absl::Status draining = absl::UnavailableError("shutting down");
+  EXPECT_EQ(ErrorOf(check, draining), draining);
+}
+
 TEST_F(PlainCallsTest, AModeWithoutALogHasNoRevision) {
   has_log_ = false;
   service_.OnDelivered({.position = 5}, {});

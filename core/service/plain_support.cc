@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/etcd/read.h"
 #include "core/etcd/request.h"
 
 namespace distdb::service {
@@ -19,6 +20,10 @@ constexpr absl::string_view kReadsFirst =
     "in this mode nodes accept writes without coordination, so the previous "
     "value is unknown; this requires a cluster created with --mode=ordered or "
     "--mode=raft";
+constexpr absl::string_view kLocalReadsOnly =
+    "this mode has no linearizable reads, since a node may lack acknowledged "
+    "writes; ask for a serializable Range (`etcdctl get --consistency=s`), or "
+    "use a cluster created with --mode=ordered or --mode=raft";
 constexpr absl::string_view kNoLeases =
     "leases require mode ordered or raft, and that all members have been up "
     "with this release. To write an expiring key in this cluster, use the "
@@ -56,9 +61,13 @@ class Support {
     Refuse(true, "request_txn",
            "nested transactions are not supported in this cluster");
   }
-  void operator()(const Read& read) { (*this)(read.range); }
+  void operator()(const Read& read) {
+    (*this)(read.range);
+    Refuse(!has_log_ && !read.serializable, "serializable", kLocalReadsOnly);
+  }
   void operator()(const Transact& call) {
     using enum etcd::Compare::Target;
+    Refuse(!has_log_ && etcd::IsReadOnly(call.txn), "txn", kLocalReadsOnly);
     Refuse(!has_log_, "txn", kReadsFirst);
     for (const etcd::Compare& each : call.txn.compares) {
       Refuse(!each.keys.IsOne(), "compare.range_end",

@@ -25,6 +25,13 @@ bool IsOfAuth(const Request& request) {
          std::holds_alternative<ReadAuth>(request);
 }
 
+// `etcdctl endpoint health` reads this key, and takes only etcd's own refusal for healthy.
+bool ChecksHealth(const Request& request) {
+  const Read* const read = std::get_if<Read>(&request);
+  return read != nullptr && read->range.keys.key == "health" &&
+         read->range.keys.IsOne();
+}
+
 // Whether it is answered from the store after a barrier, and not through the log.
 bool OnlyReads(const Request& request) {
   if (const auto* call = std::get_if<Transact>(&request))
@@ -58,10 +65,7 @@ bool Service::ReplicatesUsers() const {
 absl::Status Service::Admit(const Request& request) const {
   absl::Status valid = Validate(request);
   if (!valid.ok()) return valid;
-  // `etcdctl endpoint health` reads this key, and takes only etcd's own refusal for healthy.
-  const Read* const read = std::get_if<Read>(&request);
-  const bool checks_health =
-      read != nullptr && read->range.keys.key == "health";
+  const bool checks_health = ChecksHealth(request);
   // Other requests meet a restore in the log or at their barrier, so a node that lags refuses none.
   if (host_.status().IsRestoring() &&
       (checks_health || std::holds_alternative<CreateWatch>(request)))
@@ -177,6 +181,14 @@ void Service::Refuse(StreamId stream, const Request& request,
 
 void Service::Dispatch(const Context& context, Request&& request) {
   const StreamId stream = context.stream;
+  if (!host_.status().HasLog() && ChecksHealth(request) &&
+      !std::get<Read>(request).serializable) {
+    // The read must be refused, but only a node that serves other reads may look healthy.
+    return reads_.ReadAfter(Get{.keys_only = true}, context,
+                            [this, stream](const StoreView&) {
+                              host_.Fail(stream, PermissionDenied());
+                            });
+  }
   const absl::Status supported = CheckSupport(request);
   if (!supported.ok()) return Refuse(stream, request, supported);
   const bool is_plain = IsPlain(request);

@@ -231,7 +231,7 @@ class EpochsTest(unittest.TestCase):
             cluster.redis(1, 'guess')
         with self.assertRaises(urllib.error.HTTPError):
             cluster.etcd(1, '', 'kv/range', key='YQ==')
-        cluster.etcd(1, cluster.token(1), 'kv/range', key='YQ==')
+        cluster.etcd(1, cluster.token(1), 'kv/range', key='YQ==', serializable=True)
 
     def test_addresses_the_ca_and_a_password_change_between_two_epochs(self):
         cluster = self.cluster

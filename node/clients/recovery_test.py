@@ -58,7 +58,8 @@ class RecoveryTest(unittest.TestCase):
         for key in range(40):
             run(servers, 0, 'put', str(key), 'v' * 100_000).check_returncode()
         for _ in range(14):
-            self.post_and_pause(servers, b'kv/range', b'{"key": "AA==", "range_end": "AA=="}')
+            self.post_and_pause(servers, b'kv/range',
+                                b'{"key": "AA==", "range_end": "AA==", "serializable": true}')
         wait_for('full memory', lambda: run(servers, 0, 'put', 'k', 'v').returncode != 0)
         wait_for('a write', lambda: run(servers, 0, 'put', 'k', 'v').returncode == 0)
 

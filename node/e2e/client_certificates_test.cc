@@ -110,7 +110,8 @@ class ClientCertificatesTest : public ::testing::Test {
   std::string AskByGrpc(const std::string& client) {
     GrpcTestClient grpc(Connect(client, /*is_http2=*/true));
     const int32_t call = grpc.Call("/etcdserverpb.KV/Range");
-    grpc.Say(call, absl::string_view("\x0a\x01k", 3), /*is_last=*/true);
+    // A serializable read, which every mode serves.
+    grpc.Say(call, "\x0a\x01k\x38\x01", /*is_last=*/true);
     EXPECT_TRUE(
         Eventually([&] { return !grpc.Go() || grpc.At(call).is_over; }));
     return absl::StrCat(grpc.At(call).code.value_or(-1), " ",
@@ -120,7 +121,7 @@ class ClientCertificatesTest : public ::testing::Test {
     const auto stream = Connect(client, /*is_http2=*/false);
     constexpr absl::string_view kRequest =
         "POST /v3/kv/range HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n"
-        "Content-Length: 14\r\n\r\n{\"key\":\"aw==\"}";
+        "Content-Length: 34\r\n\r\n{\"key\":\"aw==\",\"serializable\":true}";
     EXPECT_EQ(stream->Write(kRequest)->bytes, kRequest.size());
     std::string answer;
     EXPECT_TRUE(Eventually([&] {

@@ -50,9 +50,13 @@ TEST_P(AllModesTest, WhatIsPutAtOneNodeIsReadAtAnother) {
   }));
   const std::string all = absl::StrCat("{", Key("app/"), ",\"range_end\":\"",
                                        absl::Base64Escape("app0"), "\"}");
+  const std::string local = "{\"serializable\":true," + all.substr(1);
   EXPECT_TRUE(Eventually([&] {
-    return absl::StrContains(Post(2, "/v3/kv/range", all), "\"count\":\"1\"");
+    return absl::StrContains(Post(2, "/v3/kv/range", local), "\"count\":\"1\"");
   }));
+  EXPECT_THAT(Post(2, "/v3/kv/range", all),
+              HasSubstr(GetParam() == BRACHA ? "no linearizable reads"
+                                             : "\"count\":\"1\""));
   EXPECT_THAT(Post(2, "/v3/kv/deleterange", all),
               HasSubstr("\"deleted\":\"1\""));
   EXPECT_THAT(Post(2, "/v3/maintenance/snapshot", "{}"),

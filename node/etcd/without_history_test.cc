@@ -134,17 +134,18 @@ TEST_F(WithoutHistoryTest, PutsAndReadsKeys) {
 TEST_F(WithoutHistoryTest, ARangeHasALimitAnOrderAndACount) {
   has_log_ = false;
   for (const char* key : {"a", "b", "c", "d"}) Put(key, "");
+  const auto range = [this](const std::string& fields) {
+    return Call("kv/range", "{\"serializable\":true," + fields + "}");
+  };
   EXPECT_EQ(
-      Call("kv/range", "{\"key\":'b',\"range_end\":'d',\"limit\":\"1\"}"),
+      range("\"key\":'b',\"range_end\":'d',\"limit\":\"1\""),
       Encode("{H,\"kvs\":[{\"key\":'b'}],\"more\":true,\"count\":\"2\"}"));
   EXPECT_EQ(
-      Call("kv/range",
-           "{\"key\":'b',\"range_end\":'~',\"sort_order\":\"DESCEND\","
-           "\"limit\":1}"),
+      range("\"key\":'b',\"range_end\":'~',\"sort_order\":\"DESCEND\","
+            "\"limit\":1"),
       Encode("{H,\"kvs\":[{\"key\":'d'}],\"more\":true,\"count\":\"3\"}"));
-  EXPECT_EQ(
-      Call("kv/range", "{\"key\":'~',\"range_end\":'~',\"count_only\":true}"),
-      "{H,\"count\":\"4\"}");
+  EXPECT_EQ(range("\"key\":'~',\"range_end\":'~',\"count_only\":true"),
+            "{H,\"count\":\"4\"}");
 }
 
 TEST_F(WithoutHistoryTest, DeletesARangeAndCounts) {

@@ -78,7 +78,8 @@ class HttpsTest(unittest.TestCase):
         self.assertEqual(self.post('https', 'kv/put', key)[0], 401)
         token = self.post('https', 'auth/authenticate', who)[1]['token']
         self.assertEqual(self.post('https', 'kv/put', key, token)[0], 200)
-        self.assertEqual(self.post('https', 'kv/range', key, token)[1]['count'], '1')
+        read = {**key, 'serializable': True}
+        self.assertEqual(self.post('https', 'kv/range', read, token)[1]['count'], '1')
 
     def test_plain_http_is_served_on_request_with_a_warning(self) -> None:
         self.start('--allow_plain_http')

@@ -59,6 +59,16 @@ async function ask(path, body) {
   throw Object.assign(new Error(said.message ?? said.error ?? `HTTP ${answer.status}`), {code: answer.status});
 }
 
+// Modes bracha and broadcast have only serializable reads, and refuse others as unimplemented.
+async function readRange(range) {
+  try {
+    return await ask('kv/range', range);
+  } catch (error) {
+    if (error.code !== 501) throw error;
+    return ask('kv/range', {...range, serializable: true});
+  }
+}
+
 // A field that would change what it is given cannot be written back.
 function fill(field, bytes) {
   const {text, isWhole} = readable(bytes);
@@ -95,7 +105,7 @@ async function list() {
 // Adds the next page, or puts it in the place of what is there. False: meanwhile another one was.
 async function listMore(replaces) {
   const range = rest;
-  const {kvs = [], more} = await ask('kv/range', {...range, limit: String(PAGE_KEYS), keys_only: true});
+  const {kvs = [], more} = await readRange({...range, limit: String(PAGE_KEYS), keys_only: true});
   if (rest !== range) return false;
   const found = find('found');
   if (replaces) found.replaceChildren();
@@ -113,7 +123,7 @@ async function listMore(replaces) {
 
 async function openKey(key) {
   wanted = key;
-  const {kvs = []} = await ask('kv/range', {key});
+  const {kvs = []} = await readRange({key});
   if (wanted !== key) return;  // Another one has been chosen meanwhile.
   if (kvs.length === 0) throw new Error('Key not found.');
   showEntry(key, kvs[0].value);

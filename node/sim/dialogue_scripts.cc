@@ -62,9 +62,10 @@ http GET /history => HTTP/1.1 200 ~application/json~
 http GET /nothing => HTTP/1.1 404 ~
 http POST /v3/kv/put | {"key":"aHR0cA==","value":"+/8=","other":[1]} => HTTP/1.1 200
   ~application/json~{"header":{"cluster_id":"@cluster","member_id":"@id"~}}
-http POST /v3beta/kv/range | {"key":"aHR0cA==","limit":1,"sort_order":"DESCEND"}
+http POST /v3beta/kv/range | {"key":"aHR0cA==","serializable":true,"limit":1,"sort_order":"DESCEND"}
   => HTTP/1.1 200 ~"kvs":[{"key":"aHR0cA==",~"value":"+/8="}],"count":"1"}
-http POST /v3/kv/range | {"key":"aHR0cA==","countOnly":true} => HTTP/1.1 200 ~"},"count":"1"}
+http POST /v3/kv/range | {"key":"aHR0cA==","serializable":true,"countOnly":true}
+  => HTTP/1.1 200 ~"},"count":"1"}
 http POST /v3/kv/put | {"key": => HTTP/1.1 400 ~"code":3~
 http POST /v3/kv/put | {"key":"?"} => HTTP/1.1 400 ~"code":3~
 http POST /v3/kv/put | {} => HTTP/1.1 400 ~"code":3,"message":"etcdserver: key is not provided"}

@@ -77,6 +77,7 @@ absl::Status CheckMetrics(const Node& node) {
   EtcdConnection etcd(node.access);
   etcdserverpb::RangeRequest read;
   read.set_key("probe");
+  read.set_serializable(true);  // Every mode has these.
   const auto use = [&] {
     absl::Status status = StatusOf(redis.Call({"SET", "probe", "1"}));
     return status.ok() ? etcd.Call("kv/range", read) : status;

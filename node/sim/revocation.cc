@@ -211,10 +211,13 @@ class Revocation {
     }
   }
 
-  static bool TryEtcd(EtcdConnection& etcd, Dice& dice) {
+  bool TryEtcd(EtcdConnection& etcd, Dice& dice) const {
     const char* const name = dice.OneOf({"kv/range", "kv/put"});
     const auto request = NewMessage(FindEtcdMethod(name).value()->request);
-    FromJson(R"({"key":"Z3Vlc3Q="})", *request).IgnoreError();
+    FromJson(plan_.has_log() ? R"({"key":"Z3Vlc3Q="})"
+                             : R"({"key":"Z3Vlc3Q=","serializable":true})",
+             *request)
+        .IgnoreError();
     return etcd.Call(name, *request).ok();
   }
 

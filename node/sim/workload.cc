@@ -322,6 +322,7 @@ absl::Status Workload::UseEtcd(Client& client, EtcdConnection& etcd) {
     pb::RangeRequest request;
     request.set_key("k");
     request.set_range_end("l");
+    request.set_serializable(!plan_.has_log());
     pb::RangeResponse response;
     status = etcd.Call("kv/range", request, &response);
     for (History::Access& access : operation.accesses)
@@ -349,6 +350,7 @@ absl::Status Workload::Probe(const Node& node, std::vector<RespValue>& values) {
   absl::Status status = written.ok() ? ReadAll(client, redis, values) : written;
   pb::RangeRequest read;
   read.set_key("probe");
+  read.set_serializable(!plan_.has_log());
   const auto transport =
       static_cast<Transport>((plan_.seed + static_cast<uint64_t>(node.id)) % 3);
   pb::RangeResponse response;

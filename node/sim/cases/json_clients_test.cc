@@ -71,7 +71,8 @@ TEST(JsonClientsTest, APausedReaderKeepsAResponseThatIsNotStreamed) {
   TestCluster cluster(1, kHttp, BRACHA);
   const Endpoint http = HttpEndpoint(cluster.Told(1));
   Fill(http);
-  HttpPoster range(http, "/v3/kv/range", kAllKeys);
+  HttpPoster range(http, "/v3/kv/range",
+                   R"({"key":"AA==","range_end":"AA==","serializable":true})");
   PassVirtualTime(25 * kSecond);
   EXPECT_TRUE(absl::StrContains(range.Hear(), "enp6"));
 }
