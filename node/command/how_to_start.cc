@@ -6,11 +6,14 @@
 #include <sstream>
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "net/socket.h"
 #include "node/command/child_process.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/config/manifests.h"
 #include "node/members/cluster_directory.h"
 #include "node/members/members_file.h"
 #include "node/tell/format.h"
@@ -87,6 +90,29 @@ std::string HowToInstall(const std::string& dir, uint32_t id,
       // here or there would keep the file from it.
       "ssh -n root@", host, " 'chmod a+r ", open_files,
       " && systemctl enable --now distdb'");
+}
+
+std::string HowToCopyMembers(const std::string& dir) {
+  const std::string path = ConfirmedMembersIn(dir);
+  const absl::StatusOr<DirectoryNodes> nodes = NodesIn(dir);
+  if (dir.empty() || !nodes.ok() || !std::ifstream(path)) return "";
+  std::string commands;
+  for (const auto& [id, config] : nodes->current) {
+    const absl::StatusOr<Endpoint> at =
+        ParseEndpoint(FindMember(config, id).peer_address());
+    if (!at.ok() || IsLoopback(at->host)) continue;
+    absl::StrAppend(&commands, "  ssh root@", at->host,
+                    " 'cd /etc/distdb && cat >members.new && chmod a+r "
+                    "members.new && mv members.new ",
+                    kConfirmedMembers, "' <", ShellWord(path), "\n");
+  }
+  if (std::ifstream(ManifestsPath(dir)))
+    commands = absl::StrCat("  kubectl apply -f ",
+                            ShellWord(ManifestsPath(dir)), "\n");
+  if (commands.empty()) return "";
+  return absl::StrCat(
+      "A node that loses its disk needs the new ", kConfirmedMembers,
+      " to find the cluster. Copy it to the machines:\n", commands);
 }
 
 std::string HowToJoin(const std::string& dir, uint32_t id,

@@ -24,6 +24,10 @@ std::string HowToInstall(const std::string& dir, uint32_t id,
 std::string HowToJoin(const std::string& dir, uint32_t id,
                       const std::string& host);
 
+// Lines that say how the members on other machines get the directory's members.current. Empty if
+// there are none, or no such file.
+std::string HowToCopyMembers(const std::string& dir);
+
 }  // namespace distdb
 
 #endif  // DISTDB_NODE_COMMAND_HOW_TO_START_H_

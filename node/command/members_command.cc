@@ -36,6 +36,7 @@
 #include "node/command/database_client.h"
 #include "node/command/epoch_command.h"
 #include "node/command/exit.h"
+#include "node/command/how_to_start.h"
 #include "node/command/look.h"
 #include "node/command/new_node.h"
 #include "node/command/operators_word.h"
@@ -56,8 +57,8 @@ ABSL_FLAG(bool, observer, false,
 ABSL_DECLARE_FLAG(std::string, for);
 ABSL_FLAG(bool, yes, false,
           "Proceed even if fault tolerance drops during or after the change, "
-          "or the nodes' keys or users differ. With upgrade: even if members "
-          "are down. With undo: write the keys.");
+          "or the nodes' keys or users differ. With upgrade and found: even if "
+          "members are down. With undo: write the keys.");
 
 namespace distdb {
 namespace {
@@ -222,13 +223,17 @@ absl::Status AskPastRefusals(DatabaseClient& client, ChangeCommand& command) {
 }
 
 // A node that was removed tells the others so before it ends. The next command would ask it.
-void AwaitEnd(const DatabaseClient& client, const Listed& gone) {
+void AwaitEnd(const Listed& gone) {
   const absl::StatusOr<Endpoint> address =
       ParseEndpoint(gone.location.client_address);
   if (!address.ok() || !gone.IsUp()) return;
   const absl::Time until = absl::Now() + kEndWait;
   while (absl::Now() < until) {
-    if (!client.ConnectTo(*address, kOtherNodeWait).ok()) return;
+    // It gets no password any more.
+    if (!DatabaseClient::Connect(
+             {.nodes = {*address}, .wait_max = kOtherNodeWait})
+             .ok())
+      return;
     absl::SleepFor(kLook);
   }
 }
@@ -428,12 +433,16 @@ int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
   const absl::Status status = Run(client, listing, {Verb::kRemove, id});
   if (!status.ok()) return ExitCode(status);
   if (listing.members.contains(id))
-    AwaitEnd(client, RelocateListing(dir, listing).members.at(id));
+    AwaitEnd(RelocateListing(dir, listing).members.at(id));
   std::fprintf(stderr, "Node %u was removed.\n", id);
   if (!dir.empty()) {
     // Its machine may never have come.
     DropDraft(dir, id);
     EndAwaiting(dir, id);
+  } else {
+    Warn(absl::StrCat(
+        "commands with --dir go on asking that machine until you delete node-",
+        id, ".textproto from the cluster directory"));
   }
   return kExitDone;
 }
@@ -501,6 +510,29 @@ int WithCluster(
   return run(*client, listing);
 }
 
+// `distdb members` in modes raft and ordered.
+int RunLogCommand(const std::string& dir, const std::string& verb,
+                  uint32_t id) {
+  return WithCluster(
+      id, [&](DatabaseClient& client, const ClusterListing& listing) -> int {
+        if (verb.empty()) return ListMembers(client, dir, listing);
+        if (id != 0 && listing.members.count(id) == 0 && !IsOrderedByFiles()) {
+          return Fail(kExitFailed,
+                      absl::StrCat("node ", id, " is not a member"));
+        }
+        if (const absl::Status same = CheckKeys(client, listing, id);
+            !same.ok()) {
+          return Fail(kExitFailed, same);
+        }
+        // Addresses from a Byzantine node would only delay requests, if there are others.
+        if (id != 0 &&
+            (!IsOrderedByFiles() || client.access().nodes.size() == 1))
+          AskOthersToo(client, RelocateListing(dir, listing));
+        if (verb != "remove") return ReplaceOrAdd(client, dir, id, listing);
+        return Remove(client, dir, id, listing);
+      });
+}
+
 }  // namespace
 
 std::vector<absl::string_view> MembersFlags() {
@@ -551,30 +583,16 @@ int RunMembers(const std::vector<std::string>& arguments) {
                 "cluster in mode bracha or broadcast; the other modes pause no "
                 "writes for a change");
   }
-  if (IsLeaderlessByFiles(dir)) {
-    if (!absl::GetFlag(FLAGS_observer)) return RunEpochCommand(dir, verb, id);
+  if (IsLeaderlessByFiles(dir) && absl::GetFlag(FLAGS_observer)) {
     return Fail(kExitBadUsage,
                 "--observer needs mode raft or ordered; in this mode every "
                 "member votes");
   }
-  return WithCluster(
-      id, [&](DatabaseClient& client, const ClusterListing& listing) -> int {
-        if (verb.empty()) return ListMembers(client, dir, listing);
-        if (id != 0 && listing.members.count(id) == 0 && !IsOrderedByFiles()) {
-          return Fail(kExitFailed,
-                      absl::StrCat("node ", id, " is not a member"));
-        }
-        if (const absl::Status same = CheckKeys(client, listing, id);
-            !same.ok()) {
-          return Fail(kExitFailed, same);
-        }
-        // Addresses from a Byzantine node would only delay requests, if there are others.
-        if (id != 0 &&
-            (!IsOrderedByFiles() || client.access().nodes.size() == 1))
-          AskOthersToo(client, RelocateListing(dir, listing));
-        if (verb != "remove") return ReplaceOrAdd(client, dir, id, listing);
-        return Remove(client, dir, id, listing);
-      });
+  const int code = IsLeaderlessByFiles(dir) ? RunEpochCommand(dir, verb, id)
+                                            : RunLogCommand(dir, verb, id);
+  if (code == kExitDone && !verb.empty())
+    std::fputs(HowToCopyMembers(dir).c_str(), stderr);
+  return code;
 }
 
 int RunLead(const std::vector<std::string>& arguments) {

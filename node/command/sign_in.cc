@@ -97,16 +97,44 @@ std::string FileIn(const std::string& dir, const std::string& name) {
 // that are not endpoints.
 using AddressesByApplication = std::map<std::string, std::vector<std::string>>;
 
-AddressesByApplication ClientAddressesIn(const std::string& dir,
-                                         uint32_t last) {
+// A removed machine may be compromised, so it must get no password and no request, even by --addr.
+absl::Status CheckNoneRemoved(const DirectoryNodes& nodes) {
+  for (const std::string& text : absl::GetFlag(FLAGS_addr)) {
+    const auto is_there = [&](const auto& each) {
+      return FindMember(each.second, each.first).client_address() ==
+             absl::StripAsciiWhitespace(text);
+    };
+    const auto removed = absl::c_find_if(nodes.removed, is_there);
+    if (removed == nodes.removed.end() ||
+        absl::c_any_of(nodes.current, is_there))
+      continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat("--addr: ", text, " is node ", removed->first,
+                     ", which members.current does not list as a member; name "
+                     "a member, or omit --addr"));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<AddressesByApplication> ClientAddressesIn(const std::string& dir,
+                                                         uint32_t last) {
   AddressesByApplication addresses;
-  for (uint32_t i = 0; !dir.empty() && i < kNodesMax; ++i) {
+  if (dir.empty()) return addresses;
+  const absl::StatusOr<DirectoryNodes> nodes = NodesIn(dir);
+  // With --addr, the directory may hold only credentials.
+  if (absl::IsNotFound(nodes.status()) && !absl::GetFlag(FLAGS_addr).empty())
+    return addresses;
+  if (!nodes.ok())
+    return absl::InvalidArgumentError(
+        absl::StrCat("--dir: ", nodes.status().message()));
+  if (absl::Status status = CheckNoneRemoved(*nodes); !status.ok())
+    return status;
+  for (uint32_t i = 0; i < kNodesMax; ++i) {
     const uint32_t id = (last + i) % kNodesMax + 1;
-    const absl::StatusOr<NodeConfig> config =
-        LoadNodeConfig(ConfigPath(dir, id));
-    if (!config.ok()) continue;
-    const std::string& address = FindMember(*config, id).client_address();
-    if (!address.empty()) addresses[config->application()].push_back(address);
+    if (!nodes->current.contains(id)) continue;
+    const NodeConfig& config = nodes->current.at(id);
+    const std::string& address = FindMember(config, id).client_address();
+    if (!address.empty()) addresses[config.application()].push_back(address);
   }
   return addresses;
 }
@@ -203,18 +231,13 @@ absl::StatusOr<ClientTls> TlsAsAsked(const std::string& dir) {
 }
 
 // `in_dir`: the addresses of that application's nodes.
-absl::StatusOr<DatabaseClient> ConnectToApplication(
+absl::StatusOr<DatabaseClient::Access> AccessToApplication(
     const std::string& dir, const std::string& application,
     const std::vector<std::string>& in_dir) {
   const std::string credentials = CredentialsPath(dir, application);
   DatabaseClient::Access access;
   std::vector<std::string> addresses = absl::GetFlag(FLAGS_addr);
   if (addresses.empty() && !dir.empty()) {
-    const absl::Status found = AnyConfigIn(dir).status();
-    if (absl::IsNotFound(found)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("--dir: ", found.message()));
-    }
     addresses = in_dir;
     if (addresses.empty()) {
       return absl::InvalidArgumentError(
@@ -259,7 +282,13 @@ absl::StatusOr<DatabaseClient> ConnectToApplication(
   absl::StatusOr<ClientTls> tls = TlsAsAsked(credentials);
   if (!tls.ok()) return tls.status();
   access.tls = *std::move(tls);
-  return DatabaseClient::Connect(std::move(access));
+  return access;
+}
+
+absl::StatusOr<DatabaseClient> ConnectWith(
+    absl::StatusOr<DatabaseClient::Access> access) {
+  if (!access.ok()) return access.status();
+  return DatabaseClient::Connect(*std::move(access));
 }
 
 }  // namespace
@@ -297,20 +326,28 @@ absl::StatusOr<std::string> ReadPasswordFile() {
   return ReadPassword(ResolvePath(absl::GetFlag(FLAGS_password_file)));
 }
 
+absl::StatusOr<DatabaseClient::Access> AccessAsAsked(const std::string& dir,
+                                                     uint32_t last) {
+  absl::StatusOr<AddressesByApplication> known = ClientAddressesIn(dir, last);
+  if (!known.ok()) return known.status();
+  const std::string application = ApplicationAtAddr(*known);
+  return AccessToApplication(dir, application, (*known)[application]);
+}
+
 absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
                                               uint32_t last) {
-  AddressesByApplication known = ClientAddressesIn(dir, last);
-  const std::string application = ApplicationAtAddr(known);
-  return ConnectToApplication(dir, application, known[application]);
+  return ConnectWith(AccessAsAsked(dir, last));
 }
 
 absl::StatusOr<DatabaseClient> ConnectToData() {
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
-  AddressesByApplication known = ClientAddressesIn(dir, 0);
-  const absl::StatusOr<std::string> application = ApplicationForData(known);
+  absl::StatusOr<AddressesByApplication> known = ClientAddressesIn(dir, 0);
+  if (!known.ok()) return known.status();
+  const absl::StatusOr<std::string> application = ApplicationForData(*known);
   if (!application.ok()) return application.status();
-  if (!dir.empty()) MoveObserversToFront(dir, known[""]);
-  return ConnectToApplication(dir, *application, known[*application]);
+  if (!dir.empty()) MoveObserversToFront(dir, (*known)[""]);
+  return ConnectWith(
+      AccessToApplication(dir, *application, (*known)[*application]));
 }
 
 int FailToConnect(const absl::Status& status) {

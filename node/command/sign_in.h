@@ -33,6 +33,9 @@ std::string PasswordOfEnvironment();
 // last: it is about to go, or its machine is dead and takes seconds to say nothing.
 absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
                                               uint32_t last = 0);
+// The same without connecting.
+absl::StatusOr<DatabaseClient::Access> AccessAsAsked(const std::string& dir,
+                                                     uint32_t last = 0);
 
 // For commands that read or write keys. If --dir has endpoints, it connects to those of the
 // application --for, or of the only one, because a voter is not trusted with data.

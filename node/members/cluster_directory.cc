@@ -146,6 +146,29 @@ absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
   return known;
 }
 
+absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir) {
+  const absl::StatusOr<NodeConfig> any = AnyConfigIn(dir);
+  if (!any.ok()) return any.status();
+  const absl::StatusOr<SavedRoster> record =
+      ReadRoster(ConfirmedMembersIn(dir), any->cluster_id());
+  if (!record.ok()) return record.status();
+  // Until then the cluster is still adding the endpoints of `init`, and removes nobody.
+  const bool is_complete =
+      !record->roster.empty() &&
+      std::cmp_greater_equal(record->number, any->first_configurations_size());
+  DirectoryNodes nodes;
+  for (auto& [node, config] : ConfigsIn(dir, any->cluster_id())) {
+    const uint32_t id = node.value() + 1;
+    const auto listed = record->roster.find(node);
+    const bool is_member =
+        listed != record->roster.end() &&
+        listed->second.machine.key == FindMember(config, id).public_key();
+    (is_member || !is_complete ? nodes.current : nodes.removed)[id] =
+        std::move(config);
+  }
+  return nodes;
+}
+
 Members FoundersIn(const std::string& dir, uint64_t cluster_id) {
   ConfigsByNode configs = ConfigsIn(dir, cluster_id);
   std::erase_if(configs, [](const auto& each) {

@@ -1,7 +1,7 @@
 // What the cluster directory knows of the members, and how commands keep that current.
 //
-// The record is DIR/members.current (members_file.h). `init` writes none, so that the founders
-// found the cluster, and no command rewrites a node's configuration file. DIR/kubernetes.yaml gets
+// The record is DIR/members.current (members_file.h). `init` writes none,
+// and no command rewrites a node's configuration file. DIR/kubernetes.yaml gets
 // a copy of the record.
 //
 // A member's addresses are those in its own configuration file. If the directory lacks that, they
@@ -11,6 +11,7 @@
 #define DISTDB_NODE_MEMBERS_CLUSTER_DIRECTORY_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -18,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "core/membership/agreed_listing.h"
 #include "core/membership/listing.h"
+#include "node/config/config.pb.h"
 #include "node/members/members_file.h"
 
 namespace distdb {
@@ -36,6 +38,14 @@ membership::Listing RelocateListing(const std::string& dir,
 // that the configuration files name.
 absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
                                                         uint64_t cluster_id);
+
+// The configuration files of the directory, by node. Those of machines that the record shows to
+// have been removed are apart from the others.
+struct DirectoryNodes {
+  std::map<uint32_t, NodeConfig> current;
+  std::map<uint32_t, NodeConfig> removed;
+};
+absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir);
 
 // Configuration 0, by the files that `init` wrote. It is empty if none of them is left.
 Members FoundersIn(const std::string& dir, uint64_t cluster_id);
