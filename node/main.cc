@@ -10,6 +10,7 @@
 #include "node/command/client_commands.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
+#include "node/command/found_command.h"
 #include "node/command/grant_command.h"
 #include "node/command/init_command.h"
 #include "node/command/key_command.h"
@@ -80,7 +81,7 @@ std::vector<Subcommand> NodeSubcommands() {
        "--dir=cluster\n"
        "  distdb init --cert_file=server.crt --key_file=server.key "
        "--trusted_ca_file=ca.crt --dir=cluster\n"
-       "  distdb init --kubernetes --mode=ordered --namespace=db --dir=cluster",
+       "  distdb init --kubernetes --namespace=db --dir=cluster",
        nullptr,
        {"key_file", "namespace", "name", "image", "storage", "storage_class"}},
       {"key",
@@ -116,7 +117,9 @@ std::vector<Subcommand> NodeSubcommands() {
        nullptr, UserFlags()},
       {"serve", "", "Runs one node until SIGTERM or Ctrl-C.", ServeFlags(), 0,
        0, RunServe,
-       "distdb serve --config=/tmp/cluster/node-1.textproto\n"
+       "distdb serve --dev          for development: etcd at 2379, Redis at "
+       "6379\n"
+       "  distdb serve --config=/tmp/cluster/node-1.textproto\n"
        "  distdb serve --config=… --discover=multicast    discovers its peers\n"
        "  distdb serve --config=… --join=10.0.0.1:7101    discovers them "
        "through this peer\n"
@@ -129,6 +132,19 @@ std::vector<Subcommand> NodeSubcommands() {
        "off\n"
        "  kill -HUP PID               reloads keys, users and certificates; "
        "keeps connections"},
+      {"found",
+       "",
+       "Permits the empty voters of a new cluster to start. Run it once, "
+       "unless `init` has created the cluster on this machine.",
+       FoundFlags(),
+       0,
+       0,
+       RunFound,
+       "distdb found --dir=cluster\n"
+       "  distdb found --addr=10.0.0.1:7001,10.0.0.2:7001,10.0.0.3:7001   all "
+       "voters",
+       nullptr,
+       {"yes"}},
       {"check", "CONFIG",
        "Validates a node's configuration file, key, users and certificates.",
        CheckFlags(), 1, 1, RunCheck, "distdb check /etc/distdb/node.textproto"},

@@ -51,6 +51,8 @@ void Fill(const Ping& from, wire::Ping& to) {
   if (vitals.memory_used != 0) to.set_memory_used(vitals.memory_used);
   if (!vitals.http_url.empty()) to.set_http_url(vitals.http_url);
   if (vitals.disk_is_on_reserve) to.set_disk_is_on_reserve(true);
+  if (vitals.lacks_data) to.set_lacks_data(true);
+  if (vitals.is_waiting) to.set_is_waiting(true);
   if (vitals.data_bytes.has_value()) to.set_data_bytes(*vitals.data_bytes);
   for (const StateMark& state : vitals.states) {
     to.add_states(state.position);
@@ -82,7 +84,9 @@ Ping ReadPing(const wire::Ping& from) {
                      .data_bytes = from.has_data_bytes()
                                        ? std::optional(from.data_bytes())
                                        : std::nullopt,
-                     .disk_is_on_reserve = from.disk_is_on_reserve()}};
+                     .disk_is_on_reserve = from.disk_is_on_reserve(),
+                     .lacks_data = from.lacks_data(),
+                     .is_waiting = from.is_waiting()}};
 }
 
 void Fill(const Handshake& from, wire::Handshake& to) {

@@ -62,7 +62,7 @@ class Cluster(Nodes):
         base = self.reserved.take_blocks(self.nodes)
         self.ports = [base + node for node in range(self.nodes)]
         self.operate('init', f'--mode={self.mode}', f'--nodes={self.nodes}', f'--base_port={base}',
-                     *(['--client_tls'] if self.with_tls else []))
+                     '--http_base_port=0', *(['--client_tls'] if self.with_tls else []))
         if self.with_tls:
             self.tls = ssl.create_default_context(cafile=self.data / 'ca.pem')
         for node in range(self.nodes):

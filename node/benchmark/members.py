@@ -86,6 +86,7 @@ class Operator:
         self.say(f'init: {machine}')
         machine.install(self.site.operate('init', f'--hosts={machine.host}', f'--mode={self.mode}'))
         machine.start()
+        self.site.operate('found')
         wait_until(lambda: bool(self.writers[machine].answered), f'{machine} accepts a write')
         client = machine.connect(PATIENCE)
         for number in range(BALLAST):

@@ -196,7 +196,7 @@ class EpochsTest(unittest.TestCase):
 
     def test_discovered_nodes_find_each_other_after_their_seed_has_left(self):
         cluster = self.cluster
-        cluster.operate('init', '--nodes=3', '--base_port=0', '--http_base_port=0')
+        cluster.operate('init', '--mode=bracha', '--nodes=3', '--base_port=0', '--http_base_port=0')
 
         def address(node, of):
             wait_for('its ports', lambda: 'serving clients' in cluster.log(node).read_text())

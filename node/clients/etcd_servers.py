@@ -103,9 +103,10 @@ class Distdb(Servers):
 
     def prepare(self) -> None:
         self.operate('init', f'--nodes={len(self.ports)}', f'--mode={self.mode}',
-                     f'--base_port={self.base}')
+                     f'--base_port={self.base}', '--http_base_port=0')
         for node, port in enumerate(self.ports):
-            self.configure(node, f'http_address: "127.0.0.1:{port}"\n')
+            config = self.config(node)
+            config.write_text(config.read_text().replace('127.0.0.1:0"', f'127.0.0.1:{port}"'))
         if self.liar:
             self.play(TRICKS[0])
 

@@ -71,6 +71,8 @@ class Nodes:
 
     first = 1  # The index by which the methods know node 1.
     parent: Path | None = None  # Of the directory, if it exists.
+    # The nodes run in the cluster directory, so even those of `init --hosts` can have markers.
+    founds_by_markers = True
 
     def __init__(self, program: str, name: str = 'distdb') -> None:
         self.program = program
@@ -117,7 +119,11 @@ class Nodes:
 
     def operate(self, *words: str) -> str:
         """Runs `init`, or another command on the cluster directory."""
-        return self.output(*words, f'--dir={self.data}')
+        printed = self.output(*words, f'--dir={self.data}')
+        if words[0] == 'init' and self.founds_by_markers:
+            for key in self.data.glob('node-*/key.pem'):
+                key.with_name('founding').touch()
+        return printed
 
     def stem(self, node: int) -> str:
         return f'node-{node - self.first + 1}'

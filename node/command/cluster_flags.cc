@@ -32,9 +32,9 @@ ABSL_FLAG(
     distdb::NodesFlag, nodes, {},
     "The number of nodes, 1 to 64; by default 4, or 3 in mode raft; either "
     "tolerates one failed node. With grant: the node IDs, such as 5,6.");
-ABSL_FLAG(
-    std::string, mode, "",
-    "The replication mode: bracha (default), ordered, raft or broadcast.");
+ABSL_FLAG(std::string, mode, "",
+          "The replication mode: ordered (default), raft, bracha or broadcast. "
+          "With serve: by default that of the file.");
 ABSL_FLAG(
     int, base_port, 7001,
     "The first node's client port; further nodes count up, and peer ports are "
@@ -58,9 +58,6 @@ namespace {
 // Clients, peers and HTTP need a hundred ports each.
 constexpr int kBasePortMax = 65535 - 300;
 
-// So much a request may have there.
-constexpr uint64_t kValueBytesOfEtcd = 3 * kValueBytesMax / 2;
-
 }  // namespace
 
 absl::StatusOr<ReplicationMode> ReadModeFlag(ReplicationMode otherwise) {
@@ -70,6 +67,18 @@ absl::StatusOr<ReplicationMode> ReadModeFlag(ReplicationMode otherwise) {
   if (mode.ok()) return mode;
   return absl::InvalidArgumentError(
       absl::StrCat("--mode: ", mode.status().message()));
+}
+
+std::string DescribeMode(ReplicationMode mode) {
+  const ModeRow& row = RowOf(static_cast<Mode>(mode));
+  return absl::StrCat(
+      "The mode is ", row.name, ": ",
+      (row.commands & kMayTransact) != 0 ? "linearizable"
+                                         : "eventually consistent",
+      row.IsBestEffort()   ? ", without fault tolerance."
+      : row.survives_liars ? ", and Byzantine fault-tolerant."
+                           : ", and crash fault-tolerant.",
+      absl::GetFlag(FLAGS_mode).empty() ? " --mode chooses another." : "");
 }
 
 absl::StatusOr<std::optional<uint64_t>> ReadMemoryMaxFlag() {
@@ -115,7 +124,7 @@ absl::StatusOr<ClusterFlags> ReadClusterFlags() {
     return absl::InvalidArgumentError(
         "--nodes must be a count for this command, as in --nodes=4");
   ClusterFlags flags;
-  const absl::StatusOr<ReplicationMode> mode = ReadModeFlag(BRACHA);
+  const absl::StatusOr<ReplicationMode> mode = ReadModeFlag(ORDERED);
   if (!mode.ok()) return mode.status();
   flags.mode = *mode;
   flags.nodes = absl::GetFlag(FLAGS_nodes).value_or(flags.mode == RAFT ? 3 : 4);

@@ -47,9 +47,12 @@ ABSL_DECLARE_FLAG(bool, insecure);
 
 namespace distdb {
 
+// The largest request of etcd, and so the default for values in modes with a log.
+inline constexpr uint64_t kValueBytesOfEtcd = 3 * kValueBytesMax / 2;
+
 struct ClusterFlags {
   int nodes = 4;
-  ReplicationMode mode = BRACHA;
+  ReplicationMode mode = ORDERED;
   uint16_t base_port = 0;  // 0: ports that the system chooses.
   uint64_t value_bytes_max = kValueBytesMax;
   std::optional<uint64_t> memory_max;
@@ -59,6 +62,9 @@ struct ClusterFlags {
 
 // InvalidArgument naming the flag and the mend.
 absl::StatusOr<ClusterFlags> ReadClusterFlags();
+
+// Sentences that name a new cluster's mode, and say whether --mode has chosen it.
+std::string DescribeMode(ReplicationMode mode);
 
 // --memory_max alone.
 absl::StatusOr<std::optional<uint64_t>> ReadMemoryMaxFlag();

@@ -232,6 +232,8 @@ std::string HelpText(absl::Span<const Subcommand> subcommands) {
   }
   absl::StrAppend(
       &text,
+      "\nStart a server for development, for etcdctl and redis-cli:\n"
+      "  distdb serve --dev\n"
       "\nStart a local cluster with a prompt:\n"
       "  distdb demo\n"
       "\nOr set one up manually:\n"

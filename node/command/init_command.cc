@@ -55,10 +55,11 @@ ABSL_FLAG(bool, client_tls, false,
           "Use TLS for client connections, as --hosts does by default.");
 ABSL_FLAG(
     absl::optional<uint32_t>, http_base_port, absl::nullopt,
-    "The first node's HTTP port, for the status dashboard and monitoring; "
-    "further nodes count up, and 0 selects free ports. With --hosts, every "
-    "machine uses this port and accepts remote connections; by default it "
-    "listens on 127.0.0.1:7201 only (file: http_address).");
+    "The first node's HTTP port, for the etcd API, the status dashboard and "
+    "monitoring; by default 200 above --base_port. Further nodes count up, and "
+    "0 selects free ports. With --hosts, every machine uses this port and "
+    "accepts remote connections; by default it listens on 127.0.0.1:7201 only "
+    "(file: http_address).");
 
 namespace distdb {
 namespace {
@@ -124,14 +125,14 @@ std::vector<NodePorts> PlacesOf(const std::vector<std::string>& hosts,
                                 flags.endpoints);
 }
 
-// Adds --http_base_port to the nodes' other ports. Without it a machine of its own has one
-// that others do not reach.
+// Adds --http_base_port to the nodes' other ports. Without it each node has one that other
+// machines do not reach.
 absl::Status AddHttp(bool is_one_machine, std::vector<NodePorts>& places) {
   const absl::optional<uint32_t> base = absl::GetFlag(FLAGS_http_base_port);
   if (!base.has_value()) {
-    if (is_one_machine) return absl::OkStatus();
     for (NodePorts& place : places) {
-      place.http = static_cast<uint16_t>(place.client + kHttpPortOffset);
+      place.http = static_cast<uint16_t>(
+          place.client == 0 ? 0 : place.client + kHttpPortOffset);
       // Those on this machine alone may each have a loopback address.
       place.http_host = IsLoopback(place.host) ? "" : "127.0.0.1";
     }
@@ -288,6 +289,7 @@ void TellClients(const ClusterPlan& plan, const NodeGroup& group) {
 }
 
 void TellPlan(const ClusterPlan& plan) {
+  std::fprintf(stderr, "%s\n", DescribeMode(plan.mode).c_str());
   if (plan.endpoints > 0) {
     std::fprintf(stderr,
                  "Nodes 1 to %zu vote. Only the endpoints after them serve "
@@ -327,6 +329,9 @@ void WarnOfVolume(const KubernetesPlan& plan, uint64_t memory_max) {
                    AbslUnparseFlag(needed), " or a lower --memory_max"));
 }
 
+constexpr char kFoundOnce[] =
+    "Then found the cluster, once. Until then its nodes serve nothing:\n";
+
 void TellHowToStart(const ClusterPlan& plan, const std::string& dir,
                     bool is_one_machine) {
   std::fprintf(stderr,
@@ -346,9 +351,24 @@ void TellHowToStart(const ClusterPlan& plan, const std::string& dir,
                                         : HowToInstall(dir, id, ports.host))
                             .c_str());
   }
+  if (is_one_machine) return;
+  std::fflush(stdout);
+  std::fputs(kFoundOnce, stderr);
+  std::printf("%s found --dir=%s\n", HowToRun().c_str(),
+              ShellWord(dir).c_str());
 }
 
-void TellHowToApply(const KubernetesPlan& plan, const std::string& dir) {
+// Of the first node that serves applications.
+void TellLocalPorts(const NodePorts& ports) {
+  if (ports.client == 0 || ports.http.value_or(0) == 0) return;
+  std::fprintf(stderr,
+               "Redis clients connect at 127.0.0.1:%u, and etcd clients at "
+               "127.0.0.1:%u; further nodes count up.\n",
+               unsigned{ports.client}, unsigned{*ports.http});
+}
+
+void TellHowToApply(const KubernetesPlan& plan, const ClusterPlan& cluster,
+                    const std::string& dir) {
   std::fprintf(stderr,
                "Clients use TLS at %s.%s.svc, port 2379 for etcd and 6379 for "
                "Redis. The Secret %s-client has their ca.pem and the password "
@@ -356,6 +376,10 @@ void TellHowToApply(const KubernetesPlan& plan, const std::string& dir) {
                "This starts the cluster:\n",
                plan.name.c_str(), plan.name_space.c_str(), plan.name.c_str());
   std::printf("kubectl apply -f %s\n", ShellWord(ManifestsPath(dir)).c_str());
+  std::fflush(stdout);
+  std::fputs(kFoundOnce, stderr);
+  std::printf("%s <%s\n", HowToFoundInPod(plan, cluster).c_str(),
+              ShellWord(dir + "/password").c_str());
 }
 
 // Refuses what contradicts --kubernetes.
@@ -452,6 +476,7 @@ int RunInit(const std::vector<std::string>&) {
   plan->allow_plain_http = absl::GetFlag(FLAGS_allow_plain_http);
   const bool is_one_machine =
       !kubernetes.has_value() && absl::GetFlag(FLAGS_hosts).all.empty();
+  plan->has_founding_markers = is_one_machine;
   const bool is_open = (is_one_machine && !requires_certificates) ||
                        absl::GetFlag(FLAGS_open_to_all);
   plan->client_tls = !is_open || absl::GetFlag(FLAGS_client_tls) ||
@@ -464,17 +489,11 @@ int RunInit(const std::vector<std::string>&) {
   WarnOfSizes(dir);
   if (kubernetes.has_value()) {
     WarnOfVolume(*kubernetes, pod_memory_max);
-    TellHowToApply(*kubernetes, dir);
+    TellHowToApply(*kubernetes, *plan, dir);
     return kExitDone;
   }
   if (plan->client_tls) TellClients(*plan, groups.back());
-  if (is_one_machine && !absl::GetFlag(FLAGS_http_base_port).has_value()) {
-    std::fputs(
-        "The nodes open no HTTP port, so they serve no etcd API, dashboard or "
-        "metrics. For those, pass --http_base_port=7201 to init, or set "
-        "http_address in their files.\n",
-        stderr);
-  }
+  if (is_one_machine) TellLocalPorts(plan->ports[groups.back().first - 1]);
   TellHowToStart(*plan, dir, is_one_machine);
   return kExitDone;
 }

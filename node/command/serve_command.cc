@@ -26,6 +26,7 @@
 #include "net/tls/verification.h"
 #include "node/command/cluster_flags.h"
 #include "node/command/command_line.h"
+#include "node/command/dev_server.h"
 #include "node/command/exit.h"
 #include "node/command/log_flags.h"
 #include "node/command/serve_flags.h"
@@ -42,8 +43,13 @@
 #include "node/run/node.h"
 #include "node/tell/narrator.h"
 
+ABSL_DECLARE_FLAG(std::string, data_dir);
 ABSL_DECLARE_FLAG(std::string, key_file);
 ABSL_FLAG(std::string, config, "", "The node's configuration file.");
+ABSL_FLAG(bool, dev, false,
+          "Run a server for development and CI, without --config: one node in "
+          "mode ordered on 127.0.0.1, with etcd's port 2379 and Redis' 6379. "
+          "Its data is deleted when it exits, unless you pass --data_dir.");
 
 namespace distdb {
 namespace {
@@ -134,14 +140,31 @@ void StartAgainIfMemoryRots(const CheckFailure& failure) {
 }  // namespace
 
 std::vector<absl::string_view> ServeFlags() {
-  std::vector<absl::string_view> flags = {"config", "log", "log_format",
-                                          "log_phases", "insecure"};
+  std::vector<absl::string_view> flags = {
+      "config", "dev", "log", "log_format", "log_phases", "insecure"};
   const std::vector<absl::string_view> overriding = OverridingFlags();
   flags.insert(flags.end(), overriding.begin(), overriding.end());
   return flags;
 }
 
-int RunServe(const std::vector<std::string>&) { return Serve(nullptr); }
+int RunServe(const std::vector<std::string>&) {
+  if (!absl::GetFlag(FLAGS_dev)) return Serve(nullptr);
+  for (const char* const name : {"config", "listen_host", "mode", "key_file"}) {
+    if (absl::FindCommandLineFlag(name)->CurrentValue().empty()) continue;
+    return Fail(
+        kExitBadUsage,
+        absl::StrCat("--dev cannot be combined with --", name,
+                     "; omit one, or create a cluster with `distdb init`"));
+  }
+  const absl::StatusOr<std::unique_ptr<DevServer>> server =
+      DevServer::Open(ResolvePath(absl::GetFlag(FLAGS_data_dir)));
+  if (!server.ok()) return FailToBegin(server.status());
+  std::fputs((*server)->Greeting().c_str(), stderr);
+  // The node's own data directory lies within that one.
+  absl::SetFlag(&FLAGS_data_dir, "");
+  absl::SetFlag(&FLAGS_config, (*server)->config_path());
+  return Serve(nullptr);
+}
 
 std::vector<absl::string_view> CheckFlags() {
   std::vector<absl::string_view> flags = OverridingFlags();
@@ -187,7 +210,7 @@ int Serve(std::function<Message(NodeId to, const Message&)> lie,
   if (typed.empty()) {
     return Fail(kExitBadUsage,
                 "--config is missing; pass --config=DIR/node-1.textproto "
-                "(`distdb init` generates one)");
+                "(`distdb init` generates one), or --dev");
   }
   const std::string path = ResolvePath(typed);
   absl::StatusOr<Setup> setup = LoadSetup(path, nullptr);

@@ -1,6 +1,9 @@
 #include "node/config/cluster_files.h"
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
 #include <filesystem>
 #include <random>
 #include <string>
@@ -236,6 +239,28 @@ std::string KeyPath(const std::string& dir, uint32_t id) {
   return absl::StrCat(dir, "/node-", id, "/key.pem");
 }
 
+std::string FoundingMarkerBeside(const std::string& key_path) {
+  return std::filesystem::path(key_path).replace_filename(kFoundingMarker);
+}
+
+absl::Status WriteFoundingMarker(const std::string& path) {
+  return WriteOpenFile(
+      path,
+      "This file permits an empty node to found its cluster. The node deletes "
+      "it with its first record.\nNever put it back: after lost disks, that "
+      "would start an empty store.\n");
+}
+
+absl::StatusOr<std::string> MakeTemporaryDir(const std::string& prefix) {
+  const char* const root = std::getenv("TMPDIR");
+  std::string dir =
+      absl::StrCat(root == nullptr ? "/tmp" : root, "/", prefix, "-XXXXXX");
+  if (mkdtemp(dir.data()) != nullptr) return dir;
+  return absl::UnavailableError(
+      absl::StrCat("cannot create ", dir, ": ", std::strerror(errno),
+                   "; set TMPDIR to another directory"));
+}
+
 absl::Status WriteClusterFiles(const ClusterPlan& plan,
                                const std::string& dir) {
   std::error_code error;
@@ -246,7 +271,8 @@ absl::Status WriteClusterFiles(const ClusterPlan& plan,
   }
   const uint32_t nodes = static_cast<uint32_t>(plan.ports.size());
   for (uint32_t id = 1; id <= nodes; ++id) {
-    for (const std::string& path : {ConfigPath(dir, id), KeyPath(dir, id)}) {
+    for (const std::string& path : {ConfigPath(dir, id), KeyPath(dir, id),
+                                    FoundingMarkerBeside(KeyPath(dir, id))}) {
       const bool is_there = std::filesystem::exists(path, error);
       if (error) {
         return absl::UnavailableError(absl::StrCat("cannot access ", path, ": ",
@@ -268,6 +294,10 @@ absl::Status WriteClusterFiles(const ClusterPlan& plan,
     const std::string key = KeyPath(dir, id);
     status = WriteKeyFile(key, plan.keys[id - 1]);
     if (status.ok()) written.push_back(key);
+    if (!status.ok() || !plan.has_founding_markers || id > plan.voters())
+      continue;
+    status = WriteFoundingMarker(FoundingMarkerBeside(key));
+    if (status.ok()) written.push_back(FoundingMarkerBeside(key));
   }
   if (status.ok() && plan.admin.has_value()) {
     status = WriteKeyFile(AdminKeyPath(dir), *plan.admin);
@@ -278,7 +308,8 @@ absl::Status WriteClusterFiles(const ClusterPlan& plan,
 
 void RemoveClusterFiles(const ClusterPlan& plan, const std::string& dir) {
   for (uint32_t id = 1; id <= plan.ports.size(); ++id) {
-    RemoveFiles({ConfigPath(dir, id), KeyPath(dir, id)});
+    RemoveFiles({ConfigPath(dir, id), KeyPath(dir, id),
+                 FoundingMarkerBeside(KeyPath(dir, id))});
   }
   if (plan.admin.has_value()) RemoveFiles({AdminKeyPath(dir)});
 }

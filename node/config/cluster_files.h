@@ -68,7 +68,9 @@ struct ClusterPlan {
   }
 
   uint64_t cluster_id = 0;
-  ReplicationMode mode = BRACHA;
+  ReplicationMode mode = ORDERED;
+  // Each voter gets the permission to found the cluster. Never for files that are copied elsewhere.
+  bool has_founding_markers = true;
   uint64_t value_bytes_max = kValueBytesMax;
   std::optional<uint64_t> memory_max;
   // Of the client port; none: whoever reaches it.
@@ -100,6 +102,14 @@ std::string AdminKeyPath(const std::string& dir);
 // DIR/node-ID.textproto, and DIR/node-ID/key.pem.
 std::string ConfigPath(const std::string& dir, uint32_t id);
 std::string KeyPath(const std::string& dir, uint32_t id);
+
+// The file that permits an empty node to found its cluster (node/run/founding_markers.h).
+inline constexpr char kFoundingMarker[] = "founding";
+std::string FoundingMarkerBeside(const std::string& key_path);
+absl::Status WriteFoundingMarker(const std::string& path);
+
+// A new directory in TMPDIR, whose name begins with `prefix`.
+absl::StatusOr<std::string> MakeTemporaryDir(const std::string& prefix);
 
 // Writes all of them, durably, and creates `dir` if it is missing. AlreadyExists
 // when one of the files is there: nothing is written over. After an error there

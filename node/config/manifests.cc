@@ -15,6 +15,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -92,6 +93,7 @@ metadata:
 data:
   node.textproto: ${config}
   key.pem: ${key}
+  ca.pem: ${voters_ca}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -252,6 +254,18 @@ std::vector<std::string> KubernetesPlan::ServiceNames() const {
   return names;
 }
 
+std::string HowToFoundInPod(const KubernetesPlan& plan,
+                            const ClusterPlan& cluster) {
+  std::vector<std::string> voters;
+  for (size_t i = 0; i < cluster.voters(); ++i)
+    voters.push_back(
+        absl::StrCat(cluster.ports[i].host, ":", cluster.ports[i].client));
+  return absl::StrCat(
+      "kubectl -n ", plan.name_space, " exec -i ", plan.name,
+      "-1-0 -- /usr/bin/distdb found --addr=", absl::StrJoin(voters, ","),
+      " --tls_ca=/etc/distdb/ca.pem --password_file=/dev/stdin");
+}
+
 absl::Status PutMembersIntoManifests(const std::string& dir,
                                      const std::string& members_path) {
   const std::string path = ManifestsPath(dir);
@@ -296,6 +310,7 @@ absl::StatusOr<std::string> Manifests(const KubernetesPlan& plan,
                                : absl::StrCat("\n      storageClassName: \"",
                                               plan.storage_class, "\"")},
       {"${role}", cluster.endpoints > 0 ? "endpoint" : "voter"},
+      {"${voters_ca}", SecretDataOf(dir + "/ca.pem", status)},
       {"${ca}", SecretDataOf(credentials + "/ca.pem", status)},
       // A secretKeyRef would keep the file's newline.
       {"${password}", absl::Base64Escape(absl::StripTrailingAsciiWhitespace(

@@ -44,6 +44,11 @@ inline std::string ManifestsPath(const std::string& dir) {
   return dir + "/kubernetes.yaml";
 }
 
+// The command that runs `distdb found` in the first pod, which reaches the others. It reads the
+// voters' password from standard input.
+std::string HowToFoundInPod(const KubernetesPlan& plan,
+                            const ClusterPlan& cluster);
+
 // Puts the text of members.current into each node's Secret in the manifests of `dir`, if it has
 // any. Their other lines stay, as the operator edits them too. After an error nothing has
 // changed.

@@ -52,7 +52,7 @@ void Introduce(const LocalCluster& cluster) {
   for (const int id : cluster.Members()) {
     const Endpoint& endpoint = cluster.endpoint(id);
     const std::string& http = cluster.http_address(id);
-    const bool serves = id >= cluster.FirstServer();
+    const bool serves = cluster.Serves(id);
     Notice(absl::StrCat("  node ", id, "  ", ToString(endpoint),
                         serves ? absl::StrCat("  redis-cli -p ", endpoint.port)
                                : "  votes only",
@@ -133,6 +133,7 @@ int RunCluster(LocalCluster& cluster) {
       absl::AsciiStrToLower(ReplicationMode_Name(cluster.mode())),
       cluster.existing() ? ") that are in " : ") with their files in ",
       cluster.dir(), " …"));
+  if (!cluster.existing()) Notice(DescribeMode(cluster.mode()));
   if (AsksForAnother(cluster)) {
     Notice(
         "The existing cluster is unchanged: --mode and --nodes are for a new "

@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -46,7 +47,7 @@ std::vector<std::string> Lines(const std::string& text) {
 }
 
 TEST(DemoTest, RunsTheCommandsOnStandardInput) {
-  const Finished demo = RunDistdb({"demo", "--base_port=0"},
+  const Finished demo = RunDistdb({"demo", "--base_port=0", "--mode=bracha"},
                                   "put name alice\nget name\nkill 4\nput name "
                                   "bob\nget name\nlist\nnodes\n");
   EXPECT_EQ(demo.exit, kDone) << demo.err;
@@ -64,7 +65,7 @@ TEST(DemoTest, RunsTheCommandsOnStandardInput) {
 }
 
 TEST(DemoTest, TracesOneWriteAtAllRunningNodes) {
-  const Finished demo = RunDistdb({"demo", "--base_port=0"},
+  const Finished demo = RunDistdb({"demo", "--base_port=0", "--mode=bracha"},
                                   "put a 1\ntrace b 2\nkill 4\ntrace c 3\n");
   EXPECT_EQ(demo.exit, kDone) << demo.err;
   EXPECT_THAT(demo.out, Not(HasSubstr(" 1:1")));
@@ -76,15 +77,16 @@ TEST(DemoTest, TracesOneWriteAtAllRunningNodes) {
 }
 
 TEST(DemoTest, WithTheDebugLogItTracesEveryWrite) {
-  const Finished demo = RunDistdb({"demo", "--base_port=0", "--log=debug"},
-                                  "put a 1\ndelete a\n");
+  const Finished demo =
+      RunDistdb({"demo", "--base_port=0", "--mode=bracha", "--log=debug"},
+                "put a 1\ndelete a\n");
   EXPECT_EQ(demo.out, "1:1\n1:2\n");
   EXPECT_THAT(demo.err, HasSubstr("[node 4] Decided 1:1"));
   EXPECT_THAT(demo.err, HasSubstr("[node 4] Decided 1:2"));
 }
 
 TEST(DemoTest, WithoutInputItShowsItselfAround) {
-  for (const std::string mode : {"bracha", "broadcast"}) {
+  for (const std::string mode : {"ordered", "bracha", "broadcast"}) {
     const Finished demo =
         RunDistdb({"demo", "--base_port=0", "--mode=" + mode});
     EXPECT_EQ(demo.exit, kDone) << mode << ": " << demo.err;
@@ -129,8 +131,8 @@ TEST(DemoTest, ANodeThatRestartsHasWhatItMissed) {
 
 TEST(DemoTest, AddsAndRemovesNodesAndRestartsWithThoseMembers) {
   const TempDir dir;
-  const std::vector<std::string> words = {"demo", "--base_port=0",
-                                          "--dir=" + dir.path() + "/c"};
+  const std::vector<std::string> words = {
+      "demo", "--base_port=0", "--mode=bracha", "--dir=" + dir.path() + "/c"};
   const Finished demo =
       RunDistdb(words, "put a 1\nadd\nremove 1\nput b 2\nget a\n");
   EXPECT_EQ(demo.exit, kDone) << demo.err;
@@ -145,9 +147,36 @@ TEST(DemoTest, AddsAndRemovesNodesAndRestartsWithThoseMembers) {
   EXPECT_THAT(again.err, HasSubstr("node 1 was removed"));
 }
 
+TEST(DemoTest, DefaultsToModeOrderedAndSaysSo) {
+  const Finished demo = RunDistdb({"demo", "--base_port=0"}, "status\n");
+  EXPECT_THAT(demo.err, HasSubstr("The mode is ordered: linearizable"));
+  EXPECT_THAT(demo.out, HasSubstr("\nmode: ordered\n"));
+}
+
+TEST(DemoTest, AddsRemovesAndTracesInEveryOtherMode) {
+  for (const auto& [flag, added, message] :
+       {std::tuple("--mode=ordered", "5", "] ACCEPT to "),
+        std::tuple("--endpoints=1", "6", "[node 5] PROPOSE to "),
+        std::tuple("--mode=raft", "4", "] APPENDED to "),
+        std::tuple("--mode=broadcast", "5", "] Received SEND ")}) {
+    const TempDir dir;
+    const std::vector<std::string> words = {"demo", "--base_port=0", flag,
+                                            "--dir=" + dir.path() + "/c"};
+    const Finished demo =
+        RunDistdb(words, "put a 1\nadd\nremove 1\ntrace b 2\n");
+    EXPECT_EQ(demo.exit, kDone) << flag << ": " << demo.err;
+    EXPECT_THAT(demo.out, HasSubstr(message));
+    EXPECT_THAT(demo.out,
+                HasSubstr(absl::StrCat("[node ", added, "] Delivering ")));
+    const Finished again = RunDistdb(words, "get a\nget b\nkill 1\n");
+    EXPECT_EQ(again.out, "1\n2\n") << flag << ": " << again.err;
+    EXPECT_THAT(again.err, HasSubstr("node 1 was removed"));
+  }
+}
+
 TEST(DemoTest, WipesNoDiskThatTheOthersCouldNotFill) {
   const Finished demo =
-      RunDistdb({"demo", "--base_port=0"},
+      RunDistdb({"demo", "--base_port=0", "--mode=bracha"},
                 "put a 1\nkill 3\nkill 4\nwipe 2\nrestart 3\nwipe 2\nstatus\n");
   EXPECT_EQ(demo.exit, kFailed);
   EXPECT_THAT(demo.err,

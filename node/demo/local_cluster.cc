@@ -92,12 +92,9 @@ absl::StatusOr<std::unique_ptr<LocalCluster>> LocalCluster::Create(
   std::string dir = options.dir;
   const bool temporary = dir.empty();
   if (temporary) {
-    const char* root = std::getenv("TMPDIR");
-    dir = absl::StrCat(root == nullptr ? "/tmp" : root, "/distdb-demo-XXXXXX");
-    if (mkdtemp(dir.data()) == nullptr) {
-      return absl::UnavailableError(
-          absl::StrCat("cannot create ", dir, ": ", std::strerror(errno)));
-    }
+    absl::StatusOr<std::string> created = MakeTemporaryDir("distdb-demo");
+    if (!created.ok()) return created.status();
+    dir = *std::move(created);
   }
   std::unique_ptr<LocalCluster> cluster(
       new LocalCluster(dir, temporary, options));
@@ -106,7 +103,7 @@ absl::StatusOr<std::unique_ptr<LocalCluster>> LocalCluster::Create(
   absl::Status status =
       cluster->existing_ ? cluster->UseExisting() : cluster->PlanNew(options);
   if (!status.ok()) return status;
-  cluster->children_.resize(cluster->endpoints_.size());
+  cluster->Resize(cluster->endpoints_.size());
   return cluster;
 }
 
@@ -124,8 +121,8 @@ LocalCluster::~LocalCluster() {
 }
 
 absl::Status LocalCluster::PlanNew(const LocalClusterOptions& options) {
-  voters_ = options.nodes;
   const int all = options.nodes + options.endpoints;
+  for (int id = options.nodes + 1; id <= all; ++id) endpoint_ids_.insert(id);
   std::vector<NodePorts> all_ports =
       options.base_port == 0 ? std::vector<NodePorts>(all)
                              : ConsecutivePorts(all, options.base_port);
@@ -162,81 +159,66 @@ absl::Status LocalCluster::PlanNew(const LocalClusterOptions& options) {
   return WriteClusterFiles(*plan, dir_);
 }
 
-absl::StatusOr<NodeConfig> LocalCluster::CurrentConfig() const {
-  absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir_, 1));
-  if (!config.ok() || !HasEpochs(*config)) return config;
-  const absl::StatusOr<SavedRoster> saved =
-      ReadConfirmedMembers(dir_, config->cluster_id());
-  if (!saved.ok()) return saved.status();
-  const std::vector<Member> members = MembersIn(saved->roster);
-  if (!members.empty())
-    config->mutable_members()->Assign(members.begin(), members.end());
-  return config;
-}
-
 absl::Status LocalCluster::UseExisting() {
-  const absl::StatusOr<NodeConfig> config = CurrentConfig();
-  if (!config.ok()) return config.status();
-  if (ServesTls(*config) || config->users_size() > 0) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(ConfigPath(dir_, 1),
-                     ": this cluster uses client TLS or authentication, which "
-                     "demo does not support; pass another --dir, or start the "
-                     "nodes manually with `distdb serve`"));
+  const absl::StatusOr<DirectoryNodes> all = NodesIn(dir_);
+  if (!all.ok()) return all.status();
+  if (all->current.empty())
+    return absl::NotFoundError(dir_ + " has no configuration file of a member");
+  for (const auto& [id, config] : all->current) {
+    const absl::Status status = UseNode(static_cast<int>(id), config);
+    if (!status.ok()) {
+      return absl::Status(status.code(), absl::StrCat(ConfigPath(dir_, id),
+                                                      ": ", status.message()));
+    }
   }
-  voters_ = HasEpochs(*config) ? NumbersOf(*config) : config->members_size();
-  // All but the last of these add an endpoint, which only its own file names.
-  for (int id = 1;
-       id <= voters_ + std::max(config->first_configurations_size() - 1, 0);
-       ++id) {
-    if (id <= voters_ && FindMemberOrNull(*config, id) == nullptr) {
-      endpoints_.emplace_back();
-      continue;
-    }
-    const absl::StatusOr<NodeConfig> its =
-        id <= voters_ ? config : LoadNodeConfig(ConfigPath(dir_, id));
-    if (!its.ok()) return its.status();
-    const Member& member = FindMember(
-        *its, id <= voters_ ? static_cast<uint32_t>(id) : its->node_id());
-    if (!member.has_client_address() || !member.has_peer_address()) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          ConfigPath(dir_, 1), ": node ", id,
-          " has no addresses; demo needs fixed ports, so pass another --dir, "
-          "or start the nodes manually with `distdb serve`"));
-    }
-    for (const std::string& address :
-         {member.client_address(), member.peer_address()}) {
-      const absl::StatusOr<Endpoint> endpoint = ParseEndpoint(address);
-      if (!endpoint.ok()) return endpoint.status();
-      absl::StatusOr<PortReservation> reserved = ReservePort(endpoint->port);
-      if (!reserved.ok()) {
-        return absl::Status(
-            reserved.status().code(),
-            absl::StrCat(ConfigPath(dir_, 1), ": port ", endpoint->port,
-                         " is in use; stop the process that holds it"));
-      }
-      reservations_.push_back(*std::move(reserved));
-    }
-    endpoints_.push_back(*ParseEndpoint(member.client_address()));
-  }
-  mode_ = config->mode();
-  for (int id = 1; id <= nodes(); ++id) UseHttpOf(id);
   return absl::OkStatus();
 }
 
-void LocalCluster::UseHttpOf(int id) {
-  http_addresses_.emplace_back();
-  const absl::StatusOr<NodeConfig> config =
-      LoadNodeConfig(ConfigPath(dir_, static_cast<uint32_t>(id)));
-  if (!config.ok()) return;  // The node itself will say why.
-  const absl::StatusOr<Endpoint> address =
-      ParseEndpoint(config->http_address());
-  if (!address.ok() || address->port == 0) return;
-  http_addresses_.back() = config->http_address();
-  if (!IsLoopback(address->host)) return;
+absl::Status LocalCluster::UseNode(int id, const NodeConfig& config) {
+  if (ServesTls(config) || config.users_size() > 0) {
+    return absl::FailedPreconditionError(
+        "this cluster uses client TLS or authentication, which demo does not "
+        "support; pass another --dir, or start the nodes manually with `distdb "
+        "serve`");
+  }
+  const Member& member = FindMember(config, config.node_id());
+  if (!member.has_client_address() || !member.has_peer_address()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "node ", id,
+        " has no addresses; demo needs fixed ports, so pass another --dir, "
+        "or start the nodes manually with `distdb serve`"));
+  }
+  for (const std::string& address :
+       {member.client_address(), member.peer_address()}) {
+    const absl::StatusOr<Endpoint> endpoint = ParseEndpoint(address);
+    if (!endpoint.ok()) return endpoint.status();
+    absl::StatusOr<PortReservation> reserved = ReservePort(endpoint->port);
+    if (!reserved.ok()) {
+      return absl::Status(
+          reserved.status().code(),
+          absl::StrCat("port ", endpoint->port,
+                       " is in use; stop the process that holds it"));
+    }
+    reservations_.push_back(*std::move(reserved));
+  }
+  NoteNode(id, config);
+  const absl::StatusOr<Endpoint> http = ParseEndpoint(http_address(id));
+  if (!http.ok() || !IsLoopback(http->host)) return absl::OkStatus();
   absl::StatusOr<PortReservation> reserved =
-      PortReservation::Reserve(address->port);
+      PortReservation::Reserve(http->port);
   if (reserved.ok()) reservations_.push_back(*std::move(reserved));
+  return absl::OkStatus();
+}
+
+void LocalCluster::NoteNode(int id, const NodeConfig& config) {
+  mode_ = config.mode();
+  Resize(std::max(id, nodes()));
+  endpoints_[id - 1] =
+      *ParseEndpoint(FindMember(config, config.node_id()).client_address());
+  const bool has_http =
+      ParseEndpoint(config.http_address()).value_or(Endpoint()).port != 0;
+  http_addresses_[id - 1] = has_http ? config.http_address() : "";
+  if (!config.application().empty()) endpoint_ids_.insert(id);
 }
 
 std::string LocalCluster::LogFile(int id) const { return LogPath(dir_, id); }
@@ -271,7 +253,7 @@ std::vector<int> LocalCluster::Running() {
 
 std::vector<int> LocalCluster::Serving() {
   std::vector<int> running = Running();
-  std::erase_if(running, [this](int id) { return id < FirstServer(); });
+  std::erase_if(running, [this](int id) { return !Serves(id); });
   return running;
 }
 
@@ -279,10 +261,10 @@ absl::Status LocalCluster::StartAll() {
   absl::Status status;
   for (int id = 1; id <= nodes() && status.ok(); ++id) {
     // A voter reports an endpoint that it has not yet admitted as a wrong key.
-    if (id == voters_ + 1 && !existing_) {
+    if (has_endpoints() && id == FirstServer() && !existing_) {
       status = WaitUntil("the voters to admit the endpoints", [&] {
         const std::vector<int> running = Running();
-        return static_cast<int>(running.size()) < voters_ ||
+        return static_cast<int>(running.size()) < voters() ||
                absl::c_all_of(running,
                               [&](int voter) { return KnowsGrant(voter); });
       });
@@ -296,7 +278,8 @@ absl::Status LocalCluster::StartAll() {
   for (const int id : Members()) {
     if (status.ok()) status = WaitUntilCaughtUp(id);
   }
-  for (int id = voters_ + 1; id <= nodes() && status.ok() && !existing_; ++id) {
+  for (const int id : endpoint_ids_) {
+    if (!status.ok() || existing_) break;
     status = WaitUntil(absl::StrCat("node ", id, " to get its grant"), [&] {
       absl::StatusOr<DatabaseClient> client = Connect(id);
       return client.ok() && client->Get("any", {}).ok() && KnowsGrant(id);
@@ -330,11 +313,9 @@ absl::Status LocalCluster::Kill(int id) {
 }
 
 absl::Status LocalCluster::CheckMayChange() const {
-  if ((mode_ == BRACHA || mode_ == BROADCAST) && !insecure_)
-    return absl::OkStatus();
+  if (!insecure_) return absl::OkStatus();
   return absl::UnimplementedError(
-      "the demo changes its members only in modes bracha and broadcast, and "
-      "without --insecure");
+      "membership changes need the keys of the nodes; omit --insecure");
 }
 
 void LocalCluster::Resize(size_t nodes) {
@@ -342,7 +323,6 @@ void LocalCluster::Resize(size_t nodes) {
   children_.resize(nodes);
   endpoints_.resize(nodes);
   http_addresses_.resize(nodes);
-  voters_ = static_cast<int>(nodes);
 }
 
 void LocalCluster::Forget(int id) {
@@ -351,15 +331,22 @@ void LocalCluster::Forget(int id) {
     children_[id - 1].reset();
   }
   endpoints_[id - 1] = Endpoint();
+  endpoint_ids_.erase(id);
   Resize(Members().back());
 }
 
-absl::Status LocalCluster::PlanNode(int id, const NodeConfig& current) {
+absl::Status LocalCluster::PlanNode(int id) {
+  const absl::StatusOr<DirectoryNodes> all = NodesIn(dir_);
+  if (!all.ok()) return all.status();
+  std::vector<Member> members;
+  for (const auto& [other, config] : all->current) {
+    members.push_back(FindMember(config, other));
+    members.back().set_joins(!config.application().empty());
+  }
+  DropDraft(dir_, id);
   const absl::StatusOr<NodeConfig> draft =
-      DraftNode(dir_, id, /*host=*/"", MembersIn(RosterOf(current)));
-  absl::Status status =
-      draft.ok() ? PlaceNode(dir_, id, /*listed_in=*/0) : draft.status();
-  if (!status.ok()) return status;
+      DraftNode(dir_, id, /*host=*/"", members);
+  if (!draft.ok()) return draft.status();
   // The next ports after those of the others may be taken.
   std::map<std::string, std::string> moved;
   const Member& member = FindMember(*draft, id);
@@ -374,48 +361,51 @@ absl::Status LocalCluster::PlanNode(int id, const NodeConfig& current) {
     moved[address + '"'] = ToString(*at) + '"';
     reservations_.push_back(*std::move(reserved));
   }
+  const std::string path = DraftedConfig(dir_, id);
   std::stringstream text;
-  text << std::ifstream(ConfigPath(dir_, id)).rdbuf();
-  std::ofstream(ConfigPath(dir_, id)) << absl::StrReplaceAll(text.str(), moved);
-  const absl::StatusOr<NodeConfig> config =
-      LoadNodeConfig(ConfigPath(dir_, id));
-  if (!config.ok()) return config.status();
-  Resize(std::max(id, nodes()));
-  endpoints_[id - 1] = *ParseEndpoint(FindMember(*config, id).client_address());
-  http_addresses_[id - 1] = config->http_address();
-  return absl::OkStatus();
+  text << std::ifstream(path).rdbuf();
+  std::ofstream(path) << absl::StrReplaceAll(text.str(), moved);
+  const absl::StatusOr<NodeConfig> config = LoadNodeConfig(path);
+  if (config.ok()) NoteNode(id, *config);
+  return config.status();
 }
 
 absl::StatusOr<std::string> LocalCluster::ChangeMembers(
-    std::vector<std::string> words) {
+    std::vector<std::string> words, int added) {
   const std::string path = dir_ + "/members.log";
   const UniqueFd log(
       open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   words.insert(words.begin(), {program_, "members", "--dir=" + dir_, "--yes"});
   absl::StatusOr<ChildProcess> command =
-      ChildProcess::Start(words, {-1, -1, log.get()});
+      ChildProcess::Start(words, {-1, log.get(), log.get()});
   if (!command.ok()) return command.status();
+  if (added != 0) {
+    absl::Status status = WaitUntil("the cluster to add the node", [&] {
+      return !HasDraft(dir_, added) || command->Poll().has_value();
+    });
+    if (status.ok() && !command->Poll().has_value()) status = Launch(added);
+    if (!status.ok()) return status;
+  }
   if (command->Wait(kChangeMax) != ChildExit())
     return absl::FailedPreconditionError(
         absl::StripPrefix(LastLine(path), "distdb: "));
   std::ifstream file(path);
-  std::string line;
-  while (std::getline(file, line) &&
-         !absl::StartsWith(line, "Configuration ")) {
+  for (std::string line; std::getline(file, line);) {
+    if (absl::StartsWith(line, "Configuration ")) return line + "\n";
   }
-  return line;
+  return "";
 }
 
 absl::StatusOr<std::string> LocalCluster::AddNode() {
-  const absl::StatusOr<NodeConfig> current = CurrentConfig();
-  absl::Status status = current.ok() ? CheckMayChange() : current.status();
   int id = 1;
   while (id <= nodes() && endpoint(id).port != 0) ++id;
-  if (status.ok()) status = PlanNode(id, *current);
-  if (status.ok()) status = Launch(id);
+  absl::Status status = CheckMayChange();
+  if (status.ok()) status = PlanNode(id);
   if (!status.ok()) return status;
-  absl::StatusOr<std::string> changed = ChangeMembers({"add"});
-  if (FindMemberOrNull(CurrentConfig().value_or(*current), id) == nullptr) {
+  const absl::StatusOr<std::string> changed = ChangeMembers({"add"}, id);
+  if (!NodesIn(dir_).value_or(DirectoryNodes()).current.contains(id) ||
+      (!changed.ok() && !IsRunning(id))) {
+    DropDraft(dir_, id);
     EndAwaiting(dir_, id);
     Forget(id);
   }
@@ -426,19 +416,25 @@ absl::StatusOr<std::string> LocalCluster::AddNode() {
   if (status.ok()) status = WaitUntilCaughtUp(id);
   if (!status.ok()) return status;
   return absl::StrCat("node ", id, " is up at ", ToString(endpoint(id)),
-                      " and has fetched the data\n", *changed, "\n");
+                      " and has fetched the data\n", *changed);
 }
 
 absl::StatusOr<std::string> LocalCluster::RemoveNode(int id) {
   if (absl::Status may = CheckMayChange(); !may.ok()) return may;
+  if (endpoint_ids_ == std::set{id}) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("node ", id,
+                     " is the only endpoint, and no voter serves clients; "
+                     "remove another node"));
+  }
   absl::StatusOr<std::string> changed =
-      ChangeMembers({"remove", absl::StrCat(id)});
+      ChangeMembers({"remove", absl::StrCat(id)}, /*added=*/0);
   if (!changed.ok()) return changed;
   Forget(id);
   absl::Status status =
       WaitUntil("the nodes to be connected", [&] { return SeeEachOther(); });
   if (!status.ok()) return status;
-  return absl::StrCat("node ", id, " was removed\n", *changed, "\n");
+  return absl::StrCat("node ", id, " was removed\n", *changed);
 }
 
 void LocalCluster::Signal(int id, int signal) {
@@ -550,15 +546,16 @@ absl::Status LocalCluster::CanSpareDisk(int id) {
   }
   int others = 0;
   for (const int other : Running()) {
-    if (other != id && other <= voters_ && !IsSaidToLackData(other)) ++others;
+    if (other != id && !endpoint_ids_.contains(other) &&
+        !IsSaidToLackData(other))
+      ++others;
   }
-  const int needed =
-      mode.Proof(std::min(voters_, static_cast<int>(Members().size())));
+  const int needed = mode.Proof(voters());
   // With one log the others let it in by an entry, which they decide without it.
   const int to_let_in =
-      (mode.commands & kMayTransact) != 0 ? mode.nodes_needed(voters_) : 0;
+      (mode.commands & kMayTransact) != 0 ? mode.nodes_needed(voters()) : 0;
   if (others >= std::max(needed, to_let_in)) return absl::OkStatus();
-  if (to_let_in > 1 && to_let_in >= voters_) {
+  if (to_let_in > 1 && to_let_in >= voters()) {
     return absl::FailedPreconditionError(
         absl::StrCat("cannot wipe node ", id,
                      ": the other nodes are too few to readmit it; start the "

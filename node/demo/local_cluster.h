@@ -18,6 +18,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -63,9 +64,17 @@ class LocalCluster {
   // The highest number. Removed nodes leave gaps.
   int nodes() const { return static_cast<int>(endpoints_.size()); }
   std::vector<int> Members() const;
-  // The endpoints, if there are any, have the numbers after the voters.
-  int voters() const { return voters_; }
-  int FirstServer() const { return voters_ < nodes() ? voters_ + 1 : 1; }
+  int voters() const {
+    return static_cast<int>(Members().size() - endpoint_ids_.size());
+  }
+  bool has_endpoints() const { return !endpoint_ids_.empty(); }
+  // Whether it serves clients: only the endpoints do, if there are any.
+  bool Serves(int id) const {
+    return !has_endpoints() || endpoint_ids_.contains(id);
+  }
+  int FirstServer() const {
+    return has_endpoints() ? *endpoint_ids_.begin() : Members().front();
+  }
   ReplicationMode mode() const { return mode_; }
   const std::string& dir() const { return dir_; }
   // The directory had a cluster, and that is this one.
@@ -115,7 +124,7 @@ class LocalCluster {
   // noticed.
   absl::Status Kill(int id);
 
-  // These run `distdb members`, in modes bracha and broadcast, and return lines for the user.
+  // These run `distdb members`, and return lines for the user.
   absl::StatusOr<std::string> AddNode();
   absl::StatusOr<std::string> RemoveNode(int id);
 
@@ -138,16 +147,18 @@ class LocalCluster {
   void EndAll();
   absl::Status PlanNew(const LocalClusterOptions& options);
   absl::Status UseExisting();
-  // The configuration of node 1, with the members after any changes.
-  absl::StatusOr<NodeConfig> CurrentConfig() const;
-  // Writes the files of a new node, with ports that are reserved, and notes its addresses.
-  absl::Status PlanNode(int id, const NodeConfig& current);
+  // Reserves the ports of an existing node.
+  absl::Status UseNode(int id, const NodeConfig& config);
+  void NoteNode(int id, const NodeConfig& config);
+  // Drafts the files of a new node, with ports that are reserved.
+  absl::Status PlanNode(int id);
   void Resize(size_t nodes);
   void Forget(int id);
   absl::Status CheckMayChange() const;
-  absl::StatusOr<std::string> ChangeMembers(std::vector<std::string> words);
-  // What an existing node's own file says of HTTP.
-  void UseHttpOf(int id);
+  // Runs `distdb members`, and starts the `added` node, unless that is 0, once the command asks.
+  // Returns the lines that describe the new configuration.
+  absl::StatusOr<std::string> ChangeMembers(std::vector<std::string> words,
+                                            int added);
   absl::Status CheckLaunched(int id);
   // Waits until `holds` says true, or fails with `what` in the error.
   absl::Status WaitUntil(const std::string& what,
@@ -165,7 +176,7 @@ class LocalCluster {
   std::string dir_;
   bool temporary_;
   bool existing_ = false;
-  int voters_ = 0;
+  std::set<int> endpoint_ids_;
   std::string program_;
   std::map<int, std::string> others_;
   std::string log_;

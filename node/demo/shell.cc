@@ -195,6 +195,13 @@ Shell::Outcome Shell::Put(const Words& words) {
 
 Shell::Outcome Shell::Trace(const Words& words) {
   if (cluster_->logs_debug()) return Put(words);  // Every write is traced.
+  // The messages of earlier writes must not pass for those of this one.
+  for (const int id : cluster_->Serving()) {
+    absl::StatusOr<DatabaseClient> client = cluster_->Connect(id);
+    const absl::Status waited =
+        client.ok() ? AwaitWrites(*client) : client.status();
+    if (!waited.ok()) return Failed(waited);
+  }
   const WriteTrace trace(cluster_);
   Outcome put = Put(words);
   if (!put.status.ok()) return put;
@@ -353,7 +360,7 @@ absl::Status Shell::AwaitWrites(DatabaseClient& client) {
 absl::Status Shell::NobodyRuns() const {
   const int first = cluster_->FirstServer();
   return absl::UnavailableError(
-      absl::StrCat("no ", first == 1 ? "node" : "endpoint",
+      absl::StrCat("no ", cluster_->has_endpoints() ? "endpoint" : "node",
                    " is running; use `restart ", first, "`"));
 }
 

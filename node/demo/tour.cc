@@ -21,12 +21,12 @@ class Tour {
         shell_(&cluster) {}
 
   bool Run() {
-    if (cluster_.FirstServer() > 1) return RunWithEndpoints();
     const int n = cluster_.nodes();
     if (std::ssize(cluster_.Members()) < n) {
       Say("The tour is skipped, because nodes were removed from this cluster.");
       return true;
     }
+    if (cluster_.has_endpoints()) return RunWithEndpoints();
     const int reader = std::min(3, n);
     Say("A write at node 1 …");
     Show("put name alice", shell_.PutAt(1, "name", "alice"));

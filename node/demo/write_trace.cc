@@ -3,15 +3,43 @@
 #include <signal.h>
 #include <time.h>
 
+#include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "net/event_loop.h"
 
 namespace distdb {
+
+namespace {
+
+// Each returns what a trace shows of a log line that begins with "[node ", or nothing.
+
+std::string StepOfInstance(absl::string_view line, const std::string& token) {
+  const bool names_write = absl::StrContains(line, " " + token + " ") ||
+                           absl::StrContains(line, " " + token + ":");
+  return names_write && !absl::StrContains(line, "] WATERMARK ")
+             ? absl::StrCat(line, "\n")
+             : "";
+}
+
+// These messages name log positions, which only look like tokens, and are left out.
+std::string StepOfLog(absl::string_view line) {
+  constexpr absl::string_view kSteps[] = {"PROPOSE", "ORDER",  "SEAL",
+                                          "ACCEPT",  "APPEND", "APPENDED"};
+  const std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
+  if (words.size() < 5 || !absl::c_linear_search(kSteps, words[2])) return "";
+  return absl::StrCat("[node ", words[1], " ", words[2], " to ", words.back(),
+                      "\n");
+}
+
+}  // namespace
 
 WriteTrace::WriteTrace(LocalCluster* cluster) : cluster_(*cluster) {
   for (const int id : cluster_.Running())
@@ -45,23 +73,21 @@ void WriteTrace::Await(const std::string& text) const {
 
 std::string WriteTrace::Lines(const std::string& token) const {
   Await("Delivering " + token);
-  // Messages of the other modes name log positions, which only look like tokens.
-  const bool has_instances =
-      cluster_.mode() == BRACHA || cluster_.mode() == BROADCAST;
-  std::string text;
+  const bool has_log = cluster_.mode() == RAFT || cluster_.mode() == ORDERED;
+  std::vector<std::string> lines;
   for (const auto& [id, offset] : offsets_) {
     const std::string log = LogOf(id);
-    for (const absl::string_view line : absl::StrSplit(log, '\n')) {
-      if (!has_instances && !absl::StrContains(line, "] Delivering ")) continue;
-      const size_t begin = line.find("[node ");
-      const bool names_write = absl::StrContains(line, " " + token + " ") ||
-                               absl::StrContains(line, " " + token + ":");
-      if (begin != line.npos && names_write &&
-          !absl::StrContains(line, "] WATERMARK "))
-        absl::StrAppend(&text, line.substr(begin), "\n");
+    for (absl::string_view line : absl::StrSplit(log, '\n')) {
+      line.remove_prefix(std::min(line.find("[node "), line.size()));
+      const std::string shown =
+          has_log && !absl::StrContains(line, "] Delivering ")
+              ? StepOfLog(line)
+              : StepOfInstance(line, token);
+      if (!shown.empty() && !absl::c_linear_search(lines, shown))
+        lines.push_back(shown);
     }
   }
-  return text;
+  return absl::StrJoin(lines, "");
 }
 
 }  // namespace distdb

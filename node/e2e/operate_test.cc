@@ -118,9 +118,11 @@ TEST(OperateTest, WhatInitPrintsLeavesAnotherNodeAlone) {
   const TempDir dir;
   const FakeMachine machine;
   const auto line = [&](const std::string& cluster) {
-    return RunDistdb({"init", "--hosts=10.0.0.1", "--mode=raft",
-                      absl::StrCat("--dir=", dir.path(), "/", cluster)})
-        .out;
+    const std::string lines =
+        RunDistdb({"init", "--hosts=10.0.0.1", "--mode=raft",
+                   absl::StrCat("--dir=", dir.path(), "/", cluster)})
+            .out;
+    return lines.substr(0, lines.find('\n'));
   };
   const std::string first = line("first");
   for (int i = 0; i < 2; ++i) {  // It may have failed in the middle.

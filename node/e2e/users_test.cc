@@ -96,6 +96,8 @@ TEST_F(UsersTest, OnlyWhoHasAPasswordReadsAndWrites) {
       << "\xEF\xBB\xBF" << password.substr(0, 32) << "\r\n";
 
   Program node({DistdbPath(), "serve", "--config=" + config_});
+  EXPECT_THAT(Run({"found"}).err, HasSubstr("NOAUTH"));
+  ASSERT_EQ(Run({"found"}, as_default_).exit, kDone) << node.Err();
   ASSERT_TRUE(Eventually([&] {
     return Run({"put", "app:name", "alice"}, as_default_).exit == kDone;
   })) << node.Err();
@@ -146,7 +148,7 @@ TEST_F(UsersTest, OnlyWhoHasAPasswordReadsAndWrites) {
 
 TEST_F(UsersTest, ANodeShowsACopyOfACertificateThatItCannotRead) {
   ASSERT_EQ(
-      RunDistdb({"init", "--nodes=1", "--client_tls",
+      RunDistdb({"init", "--nodes=1", "--client_tls", "--http_base_port=0",
                  absl::StrCat("--base_port=", port_), "--dir=" + cluster_})
           .exit,
       kDone);
@@ -173,7 +175,7 @@ TEST_F(UsersTest, ANodeShowsACopyOfACertificateThatItCannotRead) {
 
 TEST_F(UsersTest, AFlagMayLetANodeWithoutACaListenElsewhere) {
   ASSERT_EQ(
-      RunDistdb({"init", "--nodes=1", "--client_tls",
+      RunDistdb({"init", "--nodes=1", "--client_tls", "--http_base_port=0",
                  absl::StrCat("--base_port=", port_), "--dir=" + cluster_})
           .exit,
       kDone);
@@ -187,10 +189,11 @@ TEST_F(UsersTest, AFlagMayLetANodeWithoutACaListenElsewhere) {
 }
 
 TEST_F(UsersTest, ARunningNodeReadsItsUsersAgain) {
-  ASSERT_EQ(RunDistdb({"init", "--nodes=1", "--dir=" + cluster_,
-                       absl::StrCat("--base_port=", port_)})
-                .exit,
-            kDone);
+  ASSERT_EQ(
+      RunDistdb({"init", "--nodes=1", "--dir=" + cluster_, "--http_base_port=0",
+                 absl::StrCat("--base_port=", port_)})
+          .exit,
+      kDone);
   Program node({DistdbPath(), "serve", "--config=" + config_});
   ASSERT_TRUE(Eventually([&] {
     return Run({"put", "k", "v"}).exit == kDone;
@@ -254,10 +257,11 @@ TEST_F(UsersTest, ARunningNodeReadsItsUsersAgain) {
 }
 
 TEST_F(UsersTest, AnAddressHasAsManyClientsAsTheConfigurationSays) {
-  ASSERT_EQ(RunDistdb({"init", "--nodes=1", "--dir=" + cluster_,
-                       absl::StrCat("--base_port=", port_)})
-                .exit,
-            kDone);
+  ASSERT_EQ(
+      RunDistdb({"init", "--nodes=1", "--dir=" + cluster_, "--http_base_port=0",
+                 absl::StrCat("--base_port=", port_)})
+          .exit,
+      kDone);
   std::ofstream(config_, std::ios::app) << "clients_per_address_max: 1\n";
   Program node({DistdbPath(), "serve", "--config=" + config_});
   ASSERT_TRUE(Eventually([&] { return Run({"status"}).exit == kDone; }))
@@ -298,10 +302,11 @@ TEST_F(UsersTest, ANewUserHasNoPasswordOfAnotherOneUntold) {
 }
 
 TEST_F(UsersTest, WhileAPasswordChangesBothAreGood) {
-  ASSERT_EQ(RunDistdb({"init", "--nodes=1", "--dir=" + cluster_,
-                       absl::StrCat("--base_port=", port_)})
-                .exit,
-            kDone);
+  ASSERT_EQ(
+      RunDistdb({"init", "--nodes=1", "--dir=" + cluster_, "--http_base_port=0",
+                 absl::StrCat("--base_port=", port_)})
+          .exit,
+      kDone);
   const std::string open = ReadFile(config_);
   const auto password_into = [&](const std::string& file,
                                  const Finished& user) {

@@ -30,10 +30,6 @@ std::string DraftPath(const std::string& dir, uint32_t id) {
   return absl::StrCat(dir, "/node-", id, ".coming");
 }
 
-std::string DraftedConfig(const std::string& dir, uint32_t id) {
-  return DraftPath(dir, id) + "/node.textproto";
-}
-
 absl::StatusOr<NodeConfig> ReadConfig(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   if (!file) return absl::NotFoundError(path);
@@ -258,6 +254,10 @@ std::string ApplicationOf(const std::string& dir, uint32_t id) {
 std::string CredentialsPath(const std::string& dir,
                             const std::string& application) {
   return application.empty() ? dir : absl::StrCat(dir, "/for-", application);
+}
+
+std::string DraftedConfig(const std::string& dir, uint32_t id) {
+  return DraftPath(dir, id) + "/node.textproto";
 }
 
 bool HasDraft(const std::string& dir, uint32_t id) {

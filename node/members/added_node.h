@@ -44,6 +44,8 @@ std::string ApplicationOf(const std::string& dir, uint32_t id);
 // other nodes if it is empty.
 std::string CredentialsPath(const std::string& dir,
                             const std::string& application);
+// The path of the draft's configuration file.
+std::string DraftedConfig(const std::string& dir, uint32_t id);
 bool HasDraft(const std::string& dir, uint32_t id);
 void DropDraft(const std::string& dir, uint32_t id);
 // Moves the draft into place, if there is one. Configuration `listed_in` names the node.

@@ -40,7 +40,7 @@ class Cluster(Nodes):
         super().__init__(DISTDB)
         self.size = nodes
         self.mode = mode
-        self.more = 'http_address: "127.0.0.1:0"\n' + more
+        self.more = more
 
     def set_up(self) -> None:
         self.operate('init', '--base_port=0', f'--nodes={self.size}', f'--mode={self.mode}')

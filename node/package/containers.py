@@ -170,6 +170,7 @@ def try_cluster(cluster: Cluster) -> None:
                    '--hosts=' + ','.join(f'node{node}' for node in NODES))
     for node in NODES:
         cluster.start(node)
+    cluster.distdb('found', '--dir=.')
     expect('four containers form a cluster', lambda: '4 of 4 nodes up' in cluster.ask(1, 'status'))
     expect('node 1 accepts a write', lambda: cluster.ask(1, 'put', 'name', 'alice'))
     expect('node 4 reads it', lambda: cluster.ask(4, 'get', 'name') == 'alice')

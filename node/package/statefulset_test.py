@@ -75,8 +75,9 @@ class Pod:
         run('ip', '-n', self.name, 'address', 'add', f'{self.address}/24', 'dev', 'eth0')
         for device in ('lo', 'eth0'):
             run('ip', '-n', self.name, 'link', 'set', device, 'up')
-        for folder in ('usr', 'proc', 'etc'):
+        for folder in ('usr', 'proc', 'etc', 'dev'):
             (self.root / folder).mkdir(parents=True)
+        (self.root / 'dev/stdin').symlink_to('/proc/self/fd/0')
         run('mount', '--bind', '-o', 'ro', '/usr', self.root / 'usr')  # For shared libraries.
         run('mount', '-t', 'proc', 'proc', self.root / 'proc')
         for folder in ('lib', 'lib64'):
@@ -103,12 +104,26 @@ class Pod:
             (path / name).symlink_to(f'..data/{name}')
         run('mount', '--bind', '-o', 'ro', path, path)
 
-    def start(self) -> None:
+    def program(self) -> list[str]:
         user = '{runAsUser}:{runAsGroup}'.format(**self.spec['securityContext'])
+        return ['ip', 'netns', 'exec', self.name, 'chroot', f'--userspec={user}', str(self.root),
+                '/distdb']
+
+    def start(self) -> None:
         with self.log.open('ab') as log:
-            self.process = subprocess.Popen(
-                ['ip', 'netns', 'exec', self.name, 'chroot', f'--userspec={user}', self.root,
-                 '/distdb', *self.container['args']], stderr=log)
+            self.process = subprocess.Popen([*self.program(), *self.container['args']], stderr=log)
+
+    def execute(self, line: str) -> None:
+        """Runs a `kubectl exec` that reads a file. As there, it arrives by a pipe of the user."""
+        command, _, path = line.removeprefix(
+            f'kubectl -n db exec -i {self.name} -- /usr/bin/distdb').partition(' <')
+        reader, writer = os.pipe()
+        os.fchown(reader, self.spec['securityContext']['runAsUser'], -1)
+        with open(writer, 'wb') as pipe:
+            pipe.write(Path(path).read_bytes())
+        with open(reader, 'rb') as pipe:
+            subprocess.run([*self.program(), *command.split()], stdin=pipe, check=True,
+                           timeout=PATIENCE)
 
     def stop(self) -> None:
         if self.process is not None:
@@ -140,6 +155,7 @@ class StatefulSetTest(unittest.TestCase):
         """By kind and name."""
         done = self.init('--kubernetes', '--namespace=db', '--name=kv', *flags)
         self.assertEqual(done.returncode, 0, done.stderr)
+        self.printed = done.stdout.splitlines()
         objects: dict[str, dict[str, Object]] = {}
         for each in yaml.safe_load_all((self.folder / 'kubernetes.yaml').read_text()):
             self.assertEqual(each['metadata']['namespace'], 'db')
@@ -250,6 +266,7 @@ class StatefulSetTest(unittest.TestCase):
         self.assertFalse(pods[0].passes('readinessProbe'))
         for pod in pods[1:]:
             pod.start()
+        pods[0].execute(self.printed[-1])
         for pod in pods:
             wait_for(pod.passes, 'readinessProbe')
         client = objects['Secret']['kv-client']

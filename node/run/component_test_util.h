@@ -16,6 +16,7 @@
 #include "node/redis/server.h"
 #include "node/run/backups.h"
 #include "node/run/client_backend.h"
+#include "node/run/founding_markers.h"
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
 #include "node/run/peers.h"
@@ -46,6 +47,7 @@ class NodeComponentTest : public ::testing::Test,
   // Ends the loading phase, and waits for the node to lead.
   void Load() {
     ASSERT_TRUE(local_.Lock().ok());
+    ASSERT_TRUE(FoundingMarkers(config_).AddPermission().ok());
     ASSERT_TRUE(
         local_
             .Load({.weak_quorum = &members_.tracker().weak_quorum(),

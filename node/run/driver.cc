@@ -57,6 +57,9 @@ Driver::Driver(std::unique_ptr<Replica> replica,
       host_(host) {}
 
 void Driver::Handle(const Event& event) {
+  DISTDB_CHECK(!is_suspended_ || !std::holds_alternative<Request>(event),
+               "a request gets a reply");
+  if (is_suspended_) return;
   TellTime();
   if (const auto* request = std::get_if<Request>(&event)) NoteWrite(*request);
   Step(event);
@@ -83,6 +86,7 @@ void Driver::RequestSnapshot(bool is_short, const std::string& why) {
 }
 
 absl::Status Driver::FinishTurn() {
+  if (is_suspended_) return disk_status_;
   TellTime();  // What the disk refuses or reads back comes up now, too.
   const Now now = clock_();
   if (owed_.IsDue(now.monotonic)) Tick(now, /*ends_turn=*/true);
@@ -98,6 +102,7 @@ absl::Status Driver::FinishTurn() {
 }
 
 Time Driver::NextDeadline() const {
+  if (is_suspended_) return kNever;
   if (!loads_.empty() || replica_->store().IsFreeing()) return Time(0);
   if (syncing_) return owed_.deadline();
   if (IsWriteDue()) return Time(0);
@@ -114,6 +119,7 @@ absl::Status Driver::Close() {
 }
 
 void Driver::AnswerWhoWaits() {
+  if (is_suspended_) return;
   TellTime();
   Tick({turn_began_->monotonic +
             std::max(replica_->config().request_timeout, kRequestTimeoutMax),

@@ -35,6 +35,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
+#include "core/check.h"
 #include "core/command.h"
 #include "core/effects.h"
 #include "core/event.h"
@@ -111,6 +112,15 @@ class Driver {
 
   // Not owned; outlives the driver. Called before the first step.
   void SetObserver(StepObserver* observer) { observer_ = observer; }
+
+  // From Suspend until Resume the replica takes no step, and Handle drops its events. Requires that
+  // it has taken none yet.
+  void Suspend() {
+    DISTDB_CHECK(stats_.steps == 0, "a replica that runs is not suspended");
+    is_suspended_ = true;
+  }
+  void Resume() { is_suspended_ = false; }
+  bool is_suspended() const { return is_suspended_; }
 
   // Steps the replica. For every event but Tick and those of the disk, which
   // are the driver's own.
@@ -222,6 +232,7 @@ class Driver {
   Clock clock_;
   DriverHost* host_;
   StepObserver* observer_ = nullptr;
+  bool is_suspended_ = false;
   Effects effects_;
   OwedTick owed_;
   std::optional<Now> turn_began_;  // Once it matters.

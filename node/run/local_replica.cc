@@ -20,6 +20,7 @@
 #include "core/log/log_recovery.h"
 #include "core/log/segmented_log.h"
 #include "core/modes.h"
+#include "core/replica/health.h"
 #include "core/version.h"
 #include "net/tls/keys.h"
 #include "node/config/member_count.h"
@@ -37,16 +38,26 @@ Driver::Now ReadClocks() {
           WallTime(std::chrono::nanoseconds(wall).count())};
 }
 
-// What a start has to read.
-uint64_t LogFilesBytes(const Directory& directory) {
+bool HasNoFrame(const std::string& segment) {
+  const absl::StatusOr<DiskBytes> first =
+      ReadFromDisk(segment, kSegmentHeaderBytes, kLogFrameHeaderBytes);
+  return first.ok() &&
+         first->bytes.find_first_not_of('\0') == std::string::npos;
+}
+
+// What a start has to read. A node that has only waited for its data has an empty segment, which
+// does not bind it to the members of that start.
+uint64_t LogFilesBytes(const Directory& directory, bool was_recovering) {
   uint64_t bytes = 0;
   const absl::StatusOr<std::vector<std::string>> names = directory.List();
   if (!names.ok()) return 0;
   for (const std::string& name : *names) {
     std::error_code error;
-    const uint64_t size =
-        std::filesystem::file_size(directory.path() + "/" + name, error);
-    if (absl::StartsWith(name, "log-") && !error) bytes += size;
+    const std::string path = directory.path() + "/" + name;
+    const uint64_t size = std::filesystem::file_size(path, error);
+    if (absl::StartsWith(name, "log-") && !error &&
+        !(was_recovering && HasNoFrame(path)))
+      bytes += size;
   }
   return bytes;
 }
@@ -58,7 +69,7 @@ absl::Status LocalReplica::Lock() {
       LockDirectory(config_.data_dir(), &progress_.reads);
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
-  progress_.bytes = LogFilesBytes(*directory_);
+  progress_.bytes = LogFilesBytes(*directory_, markers_.IsRecovering());
   if (config_.mode() == ORDERED) progress_.passes = 3;
   return absl::OkStatus();
 }
@@ -85,6 +96,7 @@ absl::Status LocalReplica::Load(const Start& start) {
       config_.segment_bytes(), &payloads_,
       FreeBytes(config_.data_dir()).value_or(UINT64_MAX));
   if (!opened.ok()) return opened.status();
+  const bool has_records = !opened->records.empty();
   payloads_.ReadFrom(opened->log.get());
   const auto exit = [this](const absl::Status& why) {
     narrator_.Error("log_failed", why.message());
@@ -137,7 +149,53 @@ absl::Status LocalReplica::Load(const Start& start) {
       std::make_unique<SpaceReclaimer>(disk_.get(), driver_.get(), &narrator_);
   damaged_keys_ = std::make_unique<DamagedKeys>(driver_.get(), &narrator_);
   prefetcher_ = std::make_unique<ValuePrefetcher>(&loop_, &driver_->log());
-  return absl::OkStatus();
+  return OpenFounding(has_records);
+}
+
+absl::Status LocalReplica::OpenFounding(bool has_records) {
+  const Config& core = replica().config();
+  founding_ =
+      std::make_unique<membership::Founding>(membership::Founding::Start{
+          .has_records = has_records,
+          .was_recovering = markers_.IsRecovering(),
+          .has_permission = markers_.HasPermission(),
+          .could_found =
+              core.start == Seq(0) && MembersOf(core).Contains(core.self)});
+  if (founding_->is_waiting()) driver_->Suspend();
+  absl::Status status =
+      has_records ? markers_.RemovePermission() : absl::OkStatus();
+  status.Update(markers_.SetRecovering(founding_->may_have_lost_data()));
+  return status;
+}
+
+absl::Status LocalReplica::Found() {
+  if (!founding().is_waiting()) return absl::OkStatus();
+  if (!founding().MayPermit() ||
+      FindMember(config_, config_.node_id()).joins()) {
+    return absl::FailedPreconditionError(
+        "this node knows that its cluster was founded before; if too few nodes "
+        "still have the data, restore a backup into a new cluster");
+  }
+  absl::Status status = markers_.SetRecovering(false);
+  if (status.ok()) status = markers_.AddPermission();
+  if (status.ok()) founding_->Permit();
+  return status;
+}
+
+absl::Status LocalReplica::NoteRecovery() {
+  // Until its peers have answered, a leaderless replica does not know what it lacks.
+  if (founding().state() == membership::Founding::State::kHasData ||
+      driver().is_suspended() || replica().recall().IsUnderWay() ||
+      !HasItsData(replica()))
+    return absl::OkStatus();
+  founding_->NoteHasData();
+  return markers_.SetRecovering(false);
+}
+
+void LocalReplica::NotePeerData(NodeId peer, bool has_data) {
+  const NodeSet voters = replica().Voters();
+  founding_->NotePeer(peer, has_data, voters,
+                      RowOf(replica().config().mode).Liars(voters.size()) + 1);
 }
 
 absl::Status LocalReplica::BeginRecording() {
@@ -191,13 +249,15 @@ void LocalReplica::StartSync() {
   const uint64_t position = driver().log().position();
   const uint64_t bytes =
       position - std::min(position, std::exchange(synced_position_, position));
+  const bool is_first = driver().log().last() > Token(0) &&
+                        !std::exchange(has_synced_record_, true);
   sync_->Start(
-      [this, log = &driver().log()] {
+      [this, is_first, log = &driver().log()] {
         // On this thread, so that a busy event loop does not pass for a slow disk.
         const Time began = EventLoop::ReadClock();
         absl::Status status = log->Sync();
         sync_took_ = EventLoop::ReadClock() - began;
-        return status;
+        return status.ok() && is_first ? markers_.RemovePermission() : status;
       },
       [this, bytes](const absl::Status& status) {
         sync_time_.NoteSync(sync_took_, bytes);
@@ -225,20 +285,29 @@ void LocalReplica::Hear(NodeId peer, const std::string& key,
                         const Vitals& vitals) {
   memory().Hear(peer, key, vitals);
   reclaimer().Hear(loop_.now(), peer, vitals);
+  NotePeerData(peer, !vitals.lacks_data);
+}
+
+void LocalReplica::Forget(NodeId peer) {
+  memory().Forget(peer);
+  NotePeerData(peer, /*has_data=*/false);
 }
 
 Vitals LocalReplica::OwnVitals() const {
-  return {.disk_is_full = driver().disk_is_full(),
-          .disk_hangs = disk().hangs(),
-          .disk_is_nearly_full = disk().is_nearly_full(),
-          .wall_now = WallTime(absl::GetCurrentTimeNanos()),
-          .log_time = replica().LogClock(),
-          .release = Release(),
-          .memory_max = memory().max(),
-          .memory_used = memory().used(),
-          .states = replica().Marks(),
-          .data_bytes = reclaimer().IntactDataBytes(),
-          .disk_is_on_reserve = driver().log().is_on_reserve()};
+  return {
+      .disk_is_full = driver().disk_is_full(),
+      .disk_hangs = disk().hangs(),
+      .disk_is_nearly_full = disk().is_nearly_full(),
+      .wall_now = WallTime(absl::GetCurrentTimeNanos()),
+      .log_time = replica().LogClock(),
+      .release = Release(),
+      .memory_max = memory().max(),
+      .memory_used = memory().used(),
+      .states = replica().Marks(),
+      .data_bytes = reclaimer().IntactDataBytes(),
+      .disk_is_on_reserve = driver().log().is_on_reserve(),
+      .lacks_data = founding().state() != membership::Founding::State::kHasData,
+      .is_waiting = driver().is_suspended()};
 }
 
 }  // namespace distdb

@@ -20,6 +20,7 @@
 #include "core/flow/sync_time.h"
 #include "core/log/directory.h"
 #include "core/log/recovered_payloads.h"
+#include "core/membership/founding.h"
 #include "core/membership/weak_quorum.h"
 #include "core/message.h"
 #include "core/recording/signer_answers.h"
@@ -37,6 +38,7 @@
 #include "node/run/disk_watch.h"
 #include "node/run/driver.h"
 #include "node/run/file_recorder.h"
+#include "node/run/founding_markers.h"
 #include "node/run/log_care.h"
 #include "node/run/long_start.h"
 #include "node/run/memory_care.h"
@@ -92,6 +94,13 @@ class LocalReplica {
   // It also requires keys.
   const KeySigner& signer() const { return Loaded(signer_); }
 
+  // The driver is suspended if the node starts in kWaiting. Its caller resumes it.
+  const membership::Founding& founding() const { return Loaded(founding_); }
+  // The operator's permission. Does nothing unless the node is waiting.
+  absl::Status Found();
+  // After each FinishTurn of the driver. An error means that the process must exit.
+  absl::Status NoteRecovery();
+
   Time NextDeadline() const {
     return std::min({driver().NextDeadline(), log_care().NextDeadline(),
                      disk().NextDeadline(), reclaimer().NextDeadline(),
@@ -113,10 +122,14 @@ class LocalReplica {
   std::optional<Payload> Read(const Payload& on_disk);
   // `key` is the one that the link to that peer has proven.
   void Hear(NodeId peer, const std::string& key, const Vitals& vitals);
+  // Its link has closed.
+  void Forget(NodeId peer);
   // All but the URL.
   Vitals OwnVitals() const;
 
  private:
+  absl::Status OpenFounding(bool has_records);
+  void NotePeerData(NodeId peer, bool has_data);
   // Logs each of the Hazards when it begins, and again every ten minutes.
   void LogHazards();
 
@@ -139,6 +152,9 @@ class LocalReplica {
   RecoveredPayloads payloads_;
   bool is_replaying_ = false;
   std::unique_ptr<Driver> driver_;
+  const FoundingMarkers markers_{config_};
+  std::unique_ptr<membership::Founding> founding_;
+  bool has_synced_record_ = false;
   flow::SyncTime sync_time_;
   uint64_t synced_position_ = 0;
   Duration sync_took_ = 0;  // The sync's thread writes it.

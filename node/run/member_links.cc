@@ -35,6 +35,7 @@
 #include "node/members/encoding.h"
 #include "node/members/epoch_files.h"
 #include "node/members/members_file.h"
+#include "node/status/status_text.h"
 
 namespace distdb {
 namespace {
@@ -314,6 +315,10 @@ absl::StatusOr<std::string> MemberLinks::HandleCommand(
   if (local_.is_loading()) {
     return absl::UnavailableError("this node is starting; use another node");
   }
+  if (words.size() == 1 && absl::EqualsIgnoreCase(words[0], "found")) {
+    if (absl::Status status = local_.Found(); !status.ok()) return status;
+    return "OK";
+  }
   const ModeRow& mode = RowOf(static_cast<Mode>(config_.mode()));
   const bool wants_lead =
       !words.empty() && absl::EqualsIgnoreCase(words[0], "lead");
@@ -323,6 +328,8 @@ absl::StatusOr<std::string> MemberLinks::HandleCommand(
   if (epochs_ != nullptr) return HandleEpochCommand(words);
   if (!may_change_) return WhyMembersStay(config_);
   if (words.empty()) return MembersText(config_, View());
+  if (local_.driver().is_suspended())
+    return absl::UnavailableError(kAwaitsFounding);
   if (mode.survives_liars && absl::EqualsIgnoreCase(words[0], "signed")) {
     absl::StatusOr<ChangeMembers> change =
         ReadSignedMembers(words, local_.signer(), Epoch(config_.epoch()));

@@ -52,8 +52,11 @@ class MemberLinks {
   // Takes note of what the replica's last steps have changed.
   void Observe();
   void Relink();
-  // A link has opened or closed.
-  void NotePeersChanged() { peers_.CountUp(local_.replica().Voters()); }
+  // A link has opened or closed, or a replica has begun to run.
+  void NotePeersChanged() {
+    peers_.CountUp(local_.driver().is_suspended() ? NodeSet()
+                                                  : local_.replica().Voters());
+  }
   void NoteLinkUp(NodeId peer);
   // Returns false if the records are no announcement.
   bool HandleRecords(NodeId from, const std::vector<std::string>& records);

@@ -156,7 +156,11 @@ absl::Status Node::Start(ClientListeners inherited) {
                          epochs == nullptr ? std::vector<std::string>()
                                            : epochs->SwitchRecords());
   if (!status.ok()) return status;
-  if (epochs != nullptr) epochs->Start();
+  if (local_.driver().is_suspended()) {
+    members_.NotePeersChanged();
+  } else if (epochs != nullptr) {
+    epochs->Start();
+  }
   // The peers may take longer to enter the epoch.
   if (options_.first_start.has_value())
     peers_.quorum().RefuseNothingBefore(
@@ -167,6 +171,8 @@ absl::Status Node::Start(ClientListeners inherited) {
     reporter_.SetProbe(probe_.get());
   }
   narrator_.Info("serving", Greeting());
+  if (local_.driver().is_suspended() && !members_.tracker().IsJoining())
+    narrator_.Info("founding", kAwaitsFounding);
   return absl::OkStatus();
 }
 
@@ -324,6 +330,7 @@ absl::Status Node::Run() {
     // What is due now is found by one comparison; kNever must not overflow.
     const Time now = EventLoop::ReadClock();
     loop_->RunOnce(deadline <= now ? 0 : deadline - now);
+    MaybeResumeReplica();
     if (EventLoop::ReadClock() >= members_.tracker().relink_at())
       members_.Relink();
     if (signals_->TakeReload()) Reload();
@@ -339,6 +346,7 @@ absl::Status Node::Run() {
     if (options_.each_turn != nullptr)
       options_.each_turn(local_.replica(), peers_.links());
     status = local_.driver().FinishTurn();
+    if (status.ok()) status = local_.NoteRecovery();
     if (local_.TakeDiskAlarm()) peers_.links().TellVitals();
     TellLeader();
     FollowMembers();
@@ -431,7 +439,7 @@ void Node::Abandon(const absl::Status& why) {
 
 void Node::TellLeader() {
   const std::optional<Leadership> now = LeadershipOf(local_.replica());
-  if (now == leadership_) return;
+  if (now == leadership_ || local_.driver().is_suspended()) return;
   const std::optional<Leadership> last = std::exchange(leadership_, now);
   if (!now->leader.has_value()) {
     const Replica& replica = local_.replica();
@@ -459,6 +467,32 @@ void Node::TellLeader() {
   narrator_.Info("leader",
                  absl::StrCat("node ", leader, " leads in term ", now->term),
                  {{"peer", leader}, {"term", now->term}});
+}
+
+void Node::MaybeResumeReplica() {
+  if (!local_.driver().is_suspended() || local_.founding().is_waiting()) return;
+  narrator_.Info(
+      "founding",
+      local_.founding().may_have_lost_data()
+          ? "enough voters have the data, and this node fetches it"
+          : "the operator has permitted this node to found the cluster");
+  local_.driver().Resume();
+  if (members_.epochs() != nullptr) members_.epochs()->Start();
+  members_.NotePeersChanged();
+  for (const NodeId peer : peers_.Running())
+    local_.driver().Handle(PeerUp{peer});
+  peers_.links().TellVitals();
+}
+
+void Node::NotePeerWaiting(NodeId peer, bool is_waiting) {
+  if (!peers_.NoteWaiting(peer, is_waiting)) return;
+  members_.NotePeersChanged();
+  local_.driver().Handle(is_waiting ? Event(PeerDown{peer})
+                                    : Event(PeerUp{peer}));
+}
+
+void Node::HandleFrom(NodeId peer, const Event& event) {
+  if (!peers_.waiting().Contains(peer)) local_.driver().Handle(event);
 }
 
 void Node::BeginDrain() {
@@ -558,11 +592,12 @@ void Node::OnPeerDown(NodeId peer) {
                    absl::StrCat("node ", peer.value() + 1, " is down"),
                    {{"peer", NumberOf(peer)}});
   }
+  const bool was_running = !peers_.waiting().Contains(peer);
   members_.NotePeersChanged();
   peers_.Forget(peer);
-  local_.memory().Forget(peer);
+  local_.Forget(peer);
   reporter_.NoteLink(peer, /*is_congested=*/false);
-  local_.driver().Handle(PeerDown{peer});
+  if (was_running) local_.driver().Handle(PeerDown{peer});
 }
 
 void Node::OnMessage(NodeId from, Message message) {
@@ -570,23 +605,27 @@ void Node::OnMessage(NodeId from, Message message) {
   // one has signed would then be taken for a lie.
   members_.Observe();
   if (members_.tracker().IsReplaced(from)) return;
+  // Its message may overtake its report.
+  if (peers_.waiting().Contains(from)) NotePeerWaiting(from, false);
   peers_.NoteReceived(from, message);
   local_.driver().Handle(Receive{from, std::move(message)});
 }
 
 void Node::OnRoundTrip(NodeId peer, Duration time) {
   stats_.round_trips[peer].Add(time);
-  local_.driver().Handle(RoundTrip{peer, time});
+  HandleFrom(peer, RoundTrip{peer, time});
 }
 
 void Node::OnTransit(NodeId peer, bool there, bool here) {
   reporter_.NoteLink(peer, there || here);
-  local_.driver().Handle(Transit{peer, there, here});
+  HandleFrom(peer, Transit{peer, there, here});
 }
 
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   if (members_.tracker().IsReplaced(peer)) return;
   local_.Hear(peer, members_.tracker().roster().at(peer).machine.key, vitals);
+  NotePeerWaiting(peer, vitals.is_waiting);
+  MaybeResumeReplica();
   if (http_ != nullptr) http_->NotePeerUrl(peer, vitals.http_url);
   const WallTime clock =
       clock_watch_.Hear(peer, vitals.wall_now, EventLoop::ReadClock());
@@ -596,8 +635,8 @@ void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   const auto at_start = [late](WallTime time) {
     return WallTime(std::max(time.value(), late) - late);
   };
-  local_.driver().Handle(PeerClock{peer, at_start(clock), vitals.states,
-                                   at_start(vitals.log_time)});
+  HandleFrom(peer, PeerClock{peer, at_start(clock), vitals.states,
+                             at_start(vitals.log_time)});
   const Replica& replica = local_.replica();
   for (const ClockWatch::News& news : clock_watch_.Look(
            replica.clocks(), replica.config().self, replica.config().nodes)) {
@@ -619,8 +658,14 @@ void Node::OnLinkReport(const LinkReport& report) {
   std::string what = report.what;
   if (report.problem == LinkProblem::kRefused && !local_.is_loading() &&
       (MayMembersChange(config_) || HasEpochs(config_)) &&
-      members_.tracker().IsJoining())
+      members_.tracker().IsJoining()) {
     what += " (expected until the voters have added this node)";
+  } else if (report.problem == LinkProblem::kWrongKey && !local_.is_loading() &&
+             local_.founding().may_have_lost_data()) {
+    what +=
+        "; if the members have changed, copy the current members.current "
+        "beside this node's configuration file, and restart it";
+  }
   if (report.left_out > 0)
     absl::StrAppend(&what, " (and ", report.left_out,
                     " more like this suppressed)");

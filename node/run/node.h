@@ -113,6 +113,11 @@ class Node : private PeerObserver, private DriverHost {
   void TellCertificate();
   // To the log, where others than users may read and write.
   void TellWhoMayEnter(bool has_users);
+  // Once the node no longer waits (core/membership/founding.h).
+  void MaybeResumeReplica();
+  void NotePeerWaiting(NodeId peer, bool is_waiting);
+  // Drops the event if that peer is waiting.
+  void HandleFrom(NodeId peer, const Event& event);
   void BeginDrain();
   // To the log, where another one leads.
   void TellLeader();

@@ -45,8 +45,17 @@ void Peers::NoteReceived(NodeId from, const Message& message) {
   mail_.Hear(from, message, loop_.now());
 }
 
+bool Peers::NoteWaiting(NodeId peer, bool is_waiting) {
+  const bool is_first = !has_reported_.Contains(peer);
+  has_reported_.Insert(peer);
+  if (is_waiting == waiting_.Contains(peer) || (is_waiting && !is_first))
+    return false;
+  waiting_ = is_waiting ? waiting_.With(peer) : waiting_.Without(peer);
+  return true;
+}
+
 void Peers::CountUp(NodeSet voters) {
-  const NodeSet up = links().Up().With(NodeId(config_.node_id() - 1));
+  const NodeSet up = Running().With(NodeId(config_.node_id() - 1));
   quorum().SetUp((up & voters).size(), loop_.now());
   if (finder_ != nullptr) finder_->discovery().OnPeersChanged();
 }

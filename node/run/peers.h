@@ -67,8 +67,21 @@ class Peers {
   }
   void NoteReceived(NodeId from, const Message& message);
   // Its link has opened or closed.
-  void Forget(NodeId peer) { mail_.Forget(peer); }
-  // After that, or after the voters have changed.
+  void Forget(NodeId peer) {
+    mail_.Forget(peer);
+    waiting_.Erase(peer);
+    has_reported_.Erase(peer);
+  }
+  // Peers that are linked, but whose replicas do not run yet. For this node's replica they are down.
+  NodeSet waiting() const { return waiting_; }
+  NodeSet Running() const {
+    return links().Up().Where(
+        [this](NodeId peer) { return !waiting_.Contains(peer); });
+  }
+  // Returns whether that is a change. Only a link's first report can make a peer wait, so that a
+  // Byzantine one cannot make the replica resend without end.
+  bool NoteWaiting(NodeId peer, bool is_waiting);
+  // After any of those, or after the voters have changed.
   void CountUp(NodeSet voters);
   void HandleRecords(NodeId from, const std::vector<std::string>& records);
 
@@ -100,6 +113,8 @@ class Peers {
     mail_.Send(to, message, loop_.now());
   }};
   std::unique_ptr<Finder> finder_;
+  NodeSet waiting_;
+  NodeSet has_reported_;
 };
 
 }  // namespace distdb

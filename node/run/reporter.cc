@@ -163,8 +163,10 @@ NodeView Reporter::View() const {
   }
   view.leadership = LeadershipOf(replica);
   const Health health =
-      HealthOf(replica, peers_.links().Up().With(view.self), now);
-  view.nodes_needed = health.needed;
+      HealthOf(replica, peers_.Running().With(view.self), now);
+  // Those are up, and of no help.
+  view.nodes_needed =
+      health.needed + (peers_.waiting() & health.members).size();
   view.awaited = AwaitedForVoteRecovery(replica, health.up);
   view.secured = members_.keys() != nullptr;
   view.certificate_ends = certificate_ends_;
@@ -189,7 +191,12 @@ NodeView Reporter::View() const {
   }
   if ((health.members & health.lacking).Contains(view.self))
     view.refusal = std::string(replica.replicator().Admission().message());
-  AddMembers(health.lacking, now, view);
+  const membership::Founding& founding = local_.founding();
+  view.founding = founding.state();
+  if (founding.is_waiting()) view.refusal = kAwaitsFounding;
+  const NodeSet lacking = health.lacking | peers_.waiting();
+  AddMembers(founding.may_have_lost_data() ? lacking.With(view.self) : lacking,
+             now, view);
   return view;
 }
 

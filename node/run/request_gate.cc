@@ -1,6 +1,7 @@
 #include "node/run/request_gate.h"
 
 #include "core/service/command_bytes.h"
+#include "node/status/status_text.h"
 
 namespace distdb {
 
@@ -24,10 +25,17 @@ absl::Status RequestGate::CheckAny() const {
         "this node is no longer a member, so the request was not applied; use "
         "another node");
   }
+  if (local_.driver().is_suspended())
+    return absl::UnavailableError(kAwaitsFounding);
   return absl::OkStatus();
 }
 
 absl::Status RequestGate::CheckStaleRead() const {
+  if (local_.founding().may_have_lost_data()) {
+    return absl::UnavailableError(
+        "this node has started without data, and is still catching up; use "
+        "another node");
+  }
   if (tail_.users() == nullptr) return absl::OkStatus();
   return absl::UnavailableError(
       "this node's log changes the users, which the node cannot confirm "

@@ -151,6 +151,12 @@ void Cluster::Create() {
     Deploy(id, *machines[static_cast<size_t>(id - 1)],
            /*votes=*/id <= plan_.voters);
   }
+  if (init.status == 0 && !is_local) {
+    const host::Process& found = StartLocalCommand({"found", "--dir=" + dir_});
+    host_.AwaitEnd(found);
+    story_.Expect(Property::kCrash, found.status == 0,
+                  "found failed: " + LastLineOf(found));
+  }
   host_.Sleep(kMicrosecond);  // A violation ends the run here.
 }
 

@@ -83,7 +83,7 @@ class Cluster {
   Cluster(const std::string& name, const Plan& plan, host::Host* host,
           Story* story);
 
-  // Runs `init`, and starts the nodes.
+  // Runs `init`, starts the nodes, and founds the cluster if that takes a command.
   void Create();
   void ShutDown();
 

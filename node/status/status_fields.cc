@@ -148,6 +148,14 @@ constexpr StatusField kFields[] = {
      "reconfiguration.",
      [](View view) -> StatusValue { return Term(view); },
      InfoSection::kReplication, Brief::kOmitted, "distdb_term"},
+    {"founding",
+     "waiting: the node has no data, and needs `distdb found` or voters that "
+     "have it; then permitted or recovering; done once it has its data.",
+     [](View view) -> StatusValue {
+       if (!view.founding.has_value()) return std::nullopt;
+       return NameOf(*view.founding);
+     },
+     InfoSection::kReplication},
     {"members_list", "The number of the membership configuration.",
      [](View view) -> StatusValue { return view.members_list; },
      InfoSection::kReplication},

@@ -208,7 +208,10 @@ std::string Headline(const NodeView& view) {
     return absl::StrCat(
         "this node has no data yet, and no membership configuration that "
         "includes it; it reaches ",
-        reached, " of the other nodes: query them for the cluster's status");
+        reached,
+        " of the other nodes: query them for the cluster's status. If the "
+        "members that it knows have left, it needs the current "
+        "members.current");
   }
   if (!view.refusal.empty()) return view.refusal;
   const Health health = HealthOf(view);
@@ -560,6 +563,12 @@ std::string NodesText(const NodeView& view) {
                     "\n");
   }
   return text;
+}
+
+absl::string_view NameOf(membership::Founding::State state) {
+  constexpr absl::string_view kNames[] = {"waiting", "permitted", "recovering",
+                                          "done"};
+  return kNames[static_cast<size_t>(state)];
 }
 
 std::string DescribeAwaited(NodeSet awaited, int missing) {

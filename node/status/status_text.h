@@ -17,6 +17,7 @@
 #include "core/config.h"
 #include "core/fault.h"
 #include "core/grants.h"
+#include "core/membership/founding.h"
 #include "core/node_set.h"
 #include "core/replica/health.h"
 #include "core/replicator.h"
@@ -36,6 +37,18 @@
 namespace distdb {
 
 // One member, as this node sees it.
+// What a node says while it is in Founding::State::kWaiting.
+inline constexpr char kAwaitsFounding[] =
+    "this node has no data, and serves nothing yet. If the cluster is new, run "
+    "`distdb found --dir=CLUSTER_DIR` once. Otherwise the node recovers when "
+    "it "
+    "reaches enough voters that have the data; after a membership change it "
+    "needs the current members.current beside its configuration file. If too "
+    "few have the data, restore a backup into a new cluster";
+
+// The value of the status field `founding`.
+absl::string_view NameOf(membership::Founding::State state);
+
 struct MemberView {
   NodeId id;
   // Where its clients and its peers reach it; empty where that is not known.
@@ -143,6 +156,8 @@ struct NodeView {
   bool is_leaving = false;
   // Why this node, a voter without its data, refuses writes; empty if it does not.
   std::string refusal;
+  // Not set while the node is loading.
+  std::optional<membership::Founding::State> founding;
   bool is_draining = false;  // It is ending, and refuses clients.
   // How much of its log the node has read, in percent, while it starts. Then most of the
   // rest is not known.

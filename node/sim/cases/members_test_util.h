@@ -49,7 +49,8 @@ class MembersTest : public ::testing::Test {
     base_ -= 10;
     const Finished made =
         Run({"init", absl::StrCat("--nodes=", nodes), "--mode=" + mode,
-             absl::StrCat("--base_port=", base_), Dir(), flag});
+             absl::StrCat("--base_port=", base_), "--http_base_port=0", Dir(),
+             flag});
     EXPECT_EQ(made.exit.code, 0) << made.err;
     for (int id = 1; id <= nodes; ++id) Start(id);
     for (int id = 1; id <= nodes; ++id) EXPECT_TRUE(AwaitAll(id));

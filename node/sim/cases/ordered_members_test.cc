@@ -78,8 +78,6 @@ TEST_F(OrderedMembersTest, AnObserverGetsWritesUnaskedAndServesClients) {
 
 TEST_F(OrderedMembersTest, AnObserverWithoutAnApplicationMayHoldTheGrant) {
   ASSERT_NO_FATAL_FAILURE(Interrupt({"add", "--observer"}));
-  WriteFile(Path("node-5.textproto"), ReadFile(Path("node-5.textproto")) +
-                                          "http_address: '127.0.0.1:0'\n");
   Start(5);
   ASSERT_EQ(Run({"members", "add", "--observer", Dir()}).exit.code, 0);
   ASSERT_EQ(Run({"grant", "app", "--nodes=5", "--prefix=", Dir()}).exit.code,

@@ -1,0 +1,85 @@
+// Founding: keeps nodes that have lost their disks from founding their cluster a second time.
+//
+// No protocol can tell a new cluster from one whose disks are all lost. So the replica of a voter
+// without data does not run until it has the operator's permission, which a lost disk does not
+// repeat, or until enough voters have the data that it can recover from them:
+//
+//   kWaiting ── permission ──────────────► kFounding ───┐
+//      │                                                ├─► kHasData
+//      └─────── f + 1 voters have data ──► kRecovering ─┘
+//
+// Here f counts Byzantine nodes, so one voter suffices in raft and broadcast. A node that restarts
+// before it has recovered waits again. At most n − f − 1 voters are therefore recovering at once,
+// which is too few to found a cluster: raft needs all voters for that, and ordered n − f.
+//
+// A machine that joins, or enters a later epoch, founds nothing. It starts in kRecovering.
+
+#ifndef DISTDB_CORE_MEMBERSHIP_FOUNDING_H_
+#define DISTDB_CORE_MEMBERSHIP_FOUNDING_H_
+
+#include <cstdint>
+
+#include "core/check.h"
+#include "core/node_set.h"
+#include "core/types.h"
+
+namespace distdb::membership {
+
+class Founding {
+ public:
+  enum class State : uint8_t { kWaiting, kFounding, kRecovering, kHasData };
+
+  struct Start {
+    bool has_records = false;
+    // An earlier process started without data, and had not recovered when it ended.
+    bool was_recovering = false;
+    bool has_permission = false;
+    // Whether the protocol would found a cluster with this node, if all voters were empty.
+    bool could_found = true;
+  };
+
+  explicit Founding(const Start& start)
+      : state_(StateAt(start)), has_records_(start.has_records) {}
+
+  State state() const { return state_; }
+  bool is_waiting() const { return state_ == State::kWaiting; }
+  // Whether the store may be empty only because its disk was lost.
+  bool may_have_lost_data() const {
+    return is_waiting() || state_ == State::kRecovering;
+  }
+
+  // Records prove that the cluster exists.
+  bool MayPermit() const { return is_waiting() && !has_records_; }
+  void Permit() {
+    DISTDB_CHECK(MayPermit(), "only an empty node founds a cluster");
+    state_ = State::kFounding;
+  }
+
+  // What a peer reports. One whose link is down has no data. `needed` is f + 1 of the `voters`.
+  void NotePeer(NodeId peer, bool has_data, NodeSet voters, int needed) {
+    with_data_ = has_data ? with_data_.With(peer) : with_data_.Without(peer);
+    if (is_waiting() && (with_data_ & voters).size() >= needed)
+      state_ = State::kRecovering;
+  }
+
+  void NoteHasData() {
+    DISTDB_CHECK(!is_waiting(), "a replica that does not run gets no data");
+    state_ = State::kHasData;
+  }
+
+ private:
+  static State StateAt(const Start& start) {
+    if (start.has_records && !start.was_recovering) return State::kHasData;
+    if (!start.could_found) return State::kRecovering;
+    return start.has_permission && !start.has_records ? State::kFounding
+                                                      : State::kWaiting;
+  }
+
+  State state_;
+  bool has_records_;
+  NodeSet with_data_;
+};
+
+}  // namespace distdb::membership
+
+#endif  // DISTDB_CORE_MEMBERSHIP_FOUNDING_H_

@@ -1,0 +1,83 @@
+#include "core/membership/founding.h"
+
+#include <cstdint>
+#include <random>
+#include <vector>
+
+#include "core/node_set.h"
+#include "core/types.h"
+#include "gtest/gtest.h"
+
+namespace distdb::membership {
+namespace {
+
+using FoundingState = Founding::State;
+
+TEST(FoundingTest, AnEmptyNodeRunsOnlyWithPermission) {
+  EXPECT_EQ(Founding({.has_permission = true}).state(),
+            FoundingState::kFounding);
+  Founding empty({});
+  EXPECT_TRUE(empty.is_waiting());
+  empty.Permit();
+  EXPECT_EQ(empty.state(), FoundingState::kFounding);
+  EXPECT_FALSE(empty.may_have_lost_data());
+}
+
+TEST(FoundingTest, ANodeWithDataNeedsNobody) {
+  EXPECT_EQ(Founding({.has_records = true}).state(), FoundingState::kHasData);
+}
+
+TEST(FoundingTest, AnInterruptedRecoveryWaitsAgainAndTakesNoPermission) {
+  const Founding restarted(
+      {.has_records = true, .was_recovering = true, .has_permission = true});
+  EXPECT_TRUE(restarted.is_waiting());
+  EXPECT_FALSE(restarted.MayPermit());
+}
+
+TEST(FoundingTest, AJoiningMachineRunsButServesNoEmptyStore) {
+  const Founding joining({.has_permission = true, .could_found = false});
+  EXPECT_FALSE(joining.is_waiting());
+  EXPECT_TRUE(joining.may_have_lost_data());
+}
+
+TEST(FoundingTest, OnlyVotersThatHaveDataAtTheSameTimeCount) {
+  const NodeSet voters = NodeSet::FirstN(4);
+  Founding empty({});
+  empty.NotePeer(NodeId(1), /*has_data=*/true, voters, 2);
+  empty.NotePeer(NodeId(4), /*has_data=*/true, voters, 2);
+  empty.NotePeer(NodeId(1), /*has_data=*/false, voters, 2);
+  empty.NotePeer(NodeId(2), /*has_data=*/true, voters, 2);
+  EXPECT_TRUE(empty.is_waiting());
+  empty.NotePeer(NodeId(3), /*has_data=*/true, voters, 2);
+  EXPECT_EQ(empty.state(), FoundingState::kRecovering);
+}
+
+TEST(FoundingTest, NoOrderOfLostDisksRunsEnoughEmptyVotersToFound) {
+  std::mt19937 random(1);
+  for (uint32_t n = 1; n <= 10; ++n) {
+    const int size = static_cast<int>(n);
+    const int f = (size - 1) / 3;
+    const NodeSet voters = NodeSet::FirstN(size);
+    for (int run = 0; run < 200; ++run) {
+      std::vector<Founding> nodes(n, Founding({.has_records = true}));
+      const auto in = [&](FoundingState state) {
+        return voters.Where(
+            [&](NodeId node) { return nodes[node.value()].state() == state; });
+      };
+      for (int step = 0; step < 30; ++step) {
+        Founding& node = nodes[random() % n];
+        if (node.state() == FoundingState::kRecovering && random() % 2 == 0) {
+          node.NoteHasData();
+        } else if (random() % 2 == 0) {
+          node = Founding({});
+          for (const NodeId peer : in(FoundingState::kHasData))
+            node.NotePeer(peer, /*has_data=*/true, voters, f + 1);
+        }
+        ASSERT_LT(in(FoundingState::kRecovering).size(), size - f);
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace distdb::membership
