@@ -17,8 +17,9 @@ import urllib.request
 from etcd_servers import Distdb
 from launcher import wait_until
 
-NODES = {'raft': 3, 'ordered': 4}
-ENTRY_FORMATS = {'c7bae6b': {'raft': 2, 'ordered': 3}, '715b95d': {'raft': 4, 'ordered': 4}}
+NODES = {'raft': 3, 'ordered': 4, 'bracha': 5}
+ENTRY_FORMATS = {'c7bae6b': {'raft': 2, 'ordered': 3}, '715b95d': {'raft': 4, 'ordered': 4},
+                 'beb9458': {'raft': 4, 'ordered': 4, 'bracha': None}}
 KEYS = 40
 LEASE = '9'
 
@@ -96,9 +97,49 @@ class Stored(Distdb):
         self.start_all()
 
 
+class StoredEpoch(Stored):
+    """A bracha cluster in its second epoch, which began with the removal of its fifth node."""
+
+    def __init__(self, program, release, unpacks=True):
+        super().__init__(program, release, 'bracha', unpacks)
+        if unpacks:
+            self.ports.pop()
+        self.nodes = range(NODES['bracha'] - unpacks)
+
+    def put_all(self, turn, keys=KEYS):
+        for key in range(keys):
+            self.call(0, 'kv/put', key=encoded(f'k{key:02}'), value=value_of(key, turn))
+
+    def values(self, node):
+        return [kv['value'] for kv in self.call(
+            node, 'kv/range', key=encoded('k'), range_end=encoded('l'), serializable=True)['kvs']]
+
+    @staticmethod
+    def expected():
+        return [value_of(key, 1 if key < KEYS // 2 else 0) for key in range(KEYS)]
+
+
+def archive_files(cluster, archive):
+    for node in list(cluster.processes):
+        cluster.kill(node)
+    for file in sorted(cluster.data.glob('node-*/*')):
+        # The others have a key, ports of this run, or nothing of meaning.
+        if re.fullmatch(r'log-.*|log\.synced|members|epoch', file.name):
+            archive.add(file, f'{cluster.mode}/{file.relative_to(cluster.data)}')
+
+
 def store(release, program):
     with tarfile.open(archive_of(release), 'w:xz') as archive:
-        for mode in NODES:
+        with StoredEpoch(program, release, unpacks=False) as cluster:
+            cluster.put_all(0)
+            cluster.operate('members', 'remove', '5')
+            for node in range(4):
+                cluster.wait_for(node)
+            cluster.put_all(1, KEYS // 2)
+            wait_until(lambda: all(cluster.values(node) == cluster.expected() for node in range(4)),
+                       'all nodes have the keys')
+            archive_files(cluster, archive)
+        for mode in ('raft', 'ordered'):
             with Stored(program, release, mode, unpacks=False) as cluster:
                 if mode == 'ordered':
                     cluster.operate('grant', 'app', '--nodes=1,2,3,4', '--prefix=')
@@ -113,12 +154,7 @@ def store(release, program):
                     cluster.call(0, 'kv/compaction', revision=max(first - 1, 2))
                 for node in cluster.nodes:
                     cluster.read_all(node)
-                for node in cluster.nodes:
-                    cluster.kill(node)
-                for file in sorted(cluster.data.glob('node-*/*')):
-                    # The others have a key, ports of this run, or nothing of meaning.
-                    if re.fullmatch(r'log-.*|log\.synced|members', file.name):
-                        archive.add(file, f'{mode}/{file.relative_to(cluster.data)}')
+                archive_files(cluster, archive)
 
 
 class ReleasedDataTest(unittest.TestCase):
@@ -177,6 +213,22 @@ class ReleasedDataTest(unittest.TestCase):
 
     def test_mode_ordered_with_values_on_disk(self):
         self.check('715b95d', 'ordered')
+
+    def test_release_2027_1_in_mode_raft(self):
+        self.check('beb9458', 'raft')
+
+    def test_release_2027_1_in_mode_ordered(self):
+        self.check('beb9458', 'ordered')
+
+    def test_mode_bracha_after_a_membership_change(self):
+        cluster = self.enterContext(StoredEpoch('node/distdb', 'beb9458'))
+        cluster.kill(1)
+        cluster.lose_disk(1)
+        cluster.start(1)
+        cluster.wait_for(1)
+        for node in cluster.nodes:
+            self.assertEqual(cluster.values(node), cluster.expected())
+            self.assertIn('members_list: 1', cluster.status(node))
 
 
 if __name__ == '__main__':
