@@ -172,7 +172,9 @@ absl::StatusOr<State> ReadState(const Plan& plan, const Access& access,
       (plan.has_replicated_users() || !absl::IsUnimplemented(status)))
     return status;
   const std::string zero(1, '\0');
-  const auto all = CallEtcd(etcd, service::Read{{.keys = {zero, zero}}});
+  const auto all = CallEtcd(
+      etcd,
+      service::Read{{.keys = {zero, zero}}, /*serializable=*/!plan.has_log()});
   if (!all.ok()) return all.status();
   if (plan.has_log()) state.revision = all->revision;
   std::vector<RedisConnection::Words> requests;
