@@ -101,6 +101,21 @@ class EndpointsTest(unittest.TestCase):
         with self.assertRaisesRegex(RedisError, 'NOPERM this node holds no grant'):
             cluster.redis(3)('GET', 'by')
 
+    def test_an_observer_with_the_users_of_the_voters_gets_no_grant_unasked(self) -> None:
+        cluster = self.start_with_endpoints()
+        with ThreadPoolExecutor() as pool:
+            adding = pool.submit(cluster.operate, 'members', 'add', '--observer',
+                                 f'--host={cluster.host(7)}')
+            wait_for('the files of node 7', cluster.config(7).exists)
+            self.start(7)
+            adding.result()
+        grant = 'grant', 'jobs', '--nodes=7', '--prefix=jobs:'
+        with self.assertRaisesRegex(SystemExit, 'node 7 was added without --for'):
+            cluster.operate(*grant)
+        self.assertNotIn('jobs', cluster.operate('grant'))
+        cluster.operate(*grant, '--yes')
+        self.assertIn('quota=1048576', cluster.operate('grant', 'jobs', '--quota=1MiB'))
+
     def test_a_grant_bounds_keys_bytes_and_tokens(self) -> None:
         cluster = self.start_with_endpoints()
         token = cluster.token(5)

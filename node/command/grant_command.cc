@@ -69,6 +69,7 @@ ABSL_FLAG(distdb::PrefixFlag, prefix, {},
       }
     });
 ABSL_DECLARE_FLAG(std::string, dir);
+ABSL_DECLARE_FLAG(bool, yes);
 ABSL_FLAG(bool, remove, false, "Remove the grant, and keep its keys.");
 
 namespace distdb {
@@ -143,16 +144,29 @@ void WarnOfMemory(const DatabaseClient& client, const Grants& grants) {
       stderr);
 }
 
-void WarnOfSharedUsers(uint32_t id) {
-  const absl::StatusOr<NodeConfig> config =
-      LoadNodeConfig(ConfigPath(ResolvePath(absl::GetFlag(FLAGS_dir)), id));
-  if (!config.ok() || config->users().empty() || !config->application().empty())
-    return;
-  std::fprintf(stderr,
-               "Warning: node %u was added without --for, so a voter may know "
-               "its passwords and could write through it. Configure separate "
-               "users for it.\n",
-               id);
+// Of the nodes that are new to the grant. An observer that was added without --for has the users of
+// the voters.
+absl::Status CheckOwnUsers(const std::string& name, NodeSet nodes,
+                           const ClusterListing& listing) {
+  const Grant before = FindGrant(listing.grants, name).value_or(Grant());
+  for (const NodeId node : nodes) {
+    if (before.nodes.Contains(node)) continue;
+    const uint32_t id = node.value() + 1;
+    const auto member = listing.members.find(id);
+    if (member == listing.members.end() || !member->second.is_observer)
+      continue;
+    const absl::StatusOr<NodeConfig> config =
+        LoadNodeConfig(ConfigPath(ResolvePath(absl::GetFlag(FLAGS_dir)), id));
+    if (!config.ok() || config->users().empty() ||
+        !config->application().empty())
+      continue;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "node ", id,
+        " was added without --for, so a voter may know its passwords and could "
+        "write through it; add an observer with --for in its place, or give it "
+        "users of its own and pass --yes"));
+  }
+  return absl::OkStatus();
 }
 
 // The status that the node gives to a client without a password.
@@ -233,6 +247,9 @@ int SetGrant(DatabaseClient& client, const ClusterListing& listing,
     if (const absl::Status safe = CheckUsersAfterFirstGrant(client, listing);
         !safe.ok())
       return Fail(kExitBadUsage, safe);
+    if (const absl::Status own = CheckOwnUsers(name, grant->nodes, listing);
+        !own.ok() && !absl::GetFlag(FLAGS_yes))
+      return Fail(kExitBadUsage, own);
   }
   if (const absl::Status status = Reconfigure(client, listing, request);
       !status.ok())
@@ -243,11 +260,7 @@ int SetGrant(DatabaseClient& client, const ClusterListing& listing,
                stderr);
   for (const NodeId node : request.grant.value_or(Grant()).nodes) {
     const auto member = listing.members.find(node.value() + 1);
-    if (member == listing.members.end()) continue;
-    if (member->second.is_observer) {
-      WarnOfSharedUsers(member->first);
-      continue;
-    }
+    if (member == listing.members.end() || member->second.is_observer) continue;
     std::fprintf(
         stderr,
         "Warning: node %u is a voter, and can now also write these keys.\n",
