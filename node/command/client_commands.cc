@@ -271,12 +271,6 @@ int RunRetention(const std::vector<std::string>& /*arguments*/) {
         if (text.ok() && !words.empty()) text = client.Retention({});
         if (!text.ok()) return text.status();
         PrintLine(*text);
-        if (absl::GetFlag(FLAGS_max_age).has_value() &&
-            ValueInStatus(*text, "follows_memory") == "yes")
-          Warn(
-              "--max_age is only an upper limit, since nodes compact earlier "
-              "when memory or disk space is short; to prevent that, set "
-              "--max_size too");
         return kExitDone;
       });
 }
