@@ -19,8 +19,8 @@ def encoded(text):
     return base64.b64encode(text.encode()).decode()
 
 
-def run(servers, *words, node=0):
-    return servers.run(*map(str, words), f'--addr=127.0.0.1:{servers.base + node}')
+def run(servers, *words):
+    return servers.run(*map(str, words), f'--addr=127.0.0.1:{servers.base}')
 
 
 class BackupTest(unittest.TestCase):
@@ -29,8 +29,8 @@ class BackupTest(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stderr)
         self.assertIn(text, done.stdout + done.stderr)
 
-    def send(self, servers, method, node=0, **fields):
-        link = http.client.HTTPConnection('127.0.0.1', servers.ports[node], timeout=PATIENCE)
+    def send(self, servers, method, **fields):
+        link = http.client.HTTPConnection('127.0.0.1', servers.ports[0], timeout=PATIENCE)
         self.addCleanup(link.close)
         link.request('POST', f'/v3/{method}', json.dumps(fields))
         return link
@@ -66,18 +66,19 @@ class BackupTest(unittest.TestCase):
                     self.assertIn(b'distdb backup --stale', answer.read())
 
     def test_a_snapshot_of_a_lagging_node_has_all_acknowledged_writes(self):
-        for mode in 'raft', 'ordered':
-            with self.subTest(mode), Distdb(DISTDB, 4, mode=mode) as servers:
-                self.expect(run(servers, 'lead', 1, f'--dir={servers.data}'), 0)
-                servers.pause(3)
-                for number in range(20):
-                    self.call(servers, 'kv/put', key=encoded('key'),
-                              value=encoded(f'value {number}.' * 50_000))
-                link = self.send(servers, 'maintenance/snapshot', node=3)
-                servers.go_on(3)
-                self.assertTrue(b'value 19.' in b''.join(
-                    base64.b64decode(json.loads(line)['result']['blob'])
-                    for line in link.getresponse()))
+        cluster = self.start_endpoint()
+        link, token = cluster.https(4), cluster.token(4)
+        self.addCleanup(link.close)
+        link.connect()
+        cluster.operate('lead', '1')
+        cluster.pause(4)
+        for number in range(20):
+            value = f'value {number}.' * 50_000
+            wait_for('a write', lambda value=value: cluster.redis(5)('SET', 'key', value))
+        link.request('POST', '/v3/maintenance/snapshot', '{}', {'Authorization': token})
+        cluster.go_on(4)
+        self.assertTrue(b'value 19.' in b''.join(
+            base64.b64decode(json.loads(line)['result']['blob']) for line in link.getresponse()))
 
     def test_a_voter_without_a_grant_confirms_its_backup_too(self):
         cluster = self.start_endpoint()

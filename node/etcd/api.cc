@@ -51,6 +51,14 @@ bool IsSnapshot(const EtcdMethod& method) {
   return method.name == "maintenance/snapshot";
 }
 
+// With this code etcdctl fails. With most others it would retry for ever.
+absl::Status SnapshotMayBeStale() {
+  return absl::FailedPreconditionError(
+      "this node cannot confirm with a quorum that it has all acknowledged "
+      "writes; retry, use another node, or save its data with `distdb backup "
+      "--stale`");
+}
+
 bool IsUrgent(const EtcdMethod& method) {
   return IsKeepAlive(method) || method.name == "kv/compaction" ||
          absl::StartsWith(method.name, "auth/");
@@ -394,6 +402,9 @@ void EtcdApi::Respond(StreamId id, service::Response response) {
 void EtcdApi::Fail(StreamId id, absl::Status status) {
   const Stream* const stream = Find(id);
   if (stream == nullptr) return;
+  // Only its read barrier passes through the service.
+  if (IsSnapshot(*stream->method) && !IsRestoreInProgress(status))
+    return Finish(id, SnapshotMayBeStale());
   // With this code nothing was proposed, which "no leader" promises as well.
   if (absl::IsResourceExhausted(status) && stream->caller.requires_leader &&
       backend_.replica().HasLog() && !HasLeader())
@@ -471,20 +482,13 @@ void EtcdApi::AwaitFreshSnapshot(StreamId id) {
     if (const absl::Status begun = BeginSnapshot(id); !begun.ok())
       Finish(id, begun);
   };
-  // With this code etcdctl fails. With most others it would retry for ever.
-  const absl::Status may_be_stale = absl::FailedPreconditionError(
-      "this node cannot confirm with a quorum that it has all acknowledged "
-      "writes; retry, use another node, or save its data with `distdb backup "
-      "--stale`");
   // Without a total order there is no barrier, but a node knows when it is cut off.
   if (!backend_.replica().HasLog())
-    return options_.has_quorum() ? begin() : Finish(id, may_be_stale);
+    return options_.has_quorum() ? begin() : Finish(id, SnapshotMayBeStale());
   service_.gate().Read(
       id, {.timeout = kSnapshotBarrierTimeout, .allowed = kOfBackup.allowed},
       [begin](const StoreView&) { begin(); },
-      [this, id, may_be_stale](const absl::Status& why) {
-        Finish(id, IsRestoreInProgress(why) ? why : may_be_stale);
-      });
+      [this, id](const absl::Status& why) { Fail(id, why); });
 }
 
 absl::Status EtcdApi::BeginSnapshot(StreamId id) {

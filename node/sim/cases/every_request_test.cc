@@ -349,9 +349,9 @@ TEST_F(EveryRequestTest, RequestsTimeOutIfAWriteStaysHalfApplied) {
                                 {"UNAVAILABLE", kReconfiguration},
                                 {"UNAVAILABLE", kScripts},
                                 {"TRYAGAIN", "auth"},
+                                {"FAILED_PRECONDITION", "Snapshot"},
                                 // These wait for as long as the write does.
-                                {"SILENT", kWatches},
-                                {"SILENT", "Snapshot"}});
+                                {"SILENT", kWatches}});
 }
 
 TEST_F(EveryRequestTest, OnlyRequestsForStoredValuesWaitForAStalledDisk) {
