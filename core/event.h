@@ -172,10 +172,16 @@ struct SealEpoch {
   NodeSet ignored;
 };
 
+// In modes raft and ordered, while a front end reads many keys in slices. A replica whose store is
+// held finishes the entries that it is applying, and begins no others. It still installs snapshots.
+struct HoldStore {
+  bool is_held = false;
+};
+
 using Event =
     std::variant<Tick, Receive, Request, Persisted, PersistFailed, Loaded,
                  LoadFailed, PeerUp, PeerDown, RoundTrip, Transit, PeerClock,
-                 ChangeMembers, LetLead, SealEpoch>;
+                 ChangeMembers, LetLead, SealEpoch, HoldStore>;
 
 }  // namespace distdb
 

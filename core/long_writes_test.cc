@@ -179,6 +179,41 @@ TEST_P(LongWritesTest, TheLeaderStaysWhileWritesWaitBehindALongOne) {
     EXPECT_EQ(cluster_.replica(node).replicator().Leads(), leadership);
 }
 
+TEST_P(LongWritesTest, AHeldStoreStaysReadableAndItsNodeKeepsItsRole) {
+  const auto leadership = cluster_.replica(0).replicator().Leads();
+  // Without the votes of these two, nothing would commit.
+  const int leader = static_cast<int>(leadership->leader->value());
+  const int follower = (leader + 1) % kNodes;
+  const int writer = (leader + 2) % kNodes;
+  for (const int node : {leader, follower})
+    cluster_.Step(node, HoldStore{true});
+  Submit(writer, 1, AsCommand(etcd::Put{"new", "v"}));
+  cluster_.Run(5 * kSecond);
+  ASSERT_NE(ReplyTo(writer, 1), nullptr);
+  EXPECT_TRUE(ReplyTo(writer, 1)->status.ok());
+  for (const int node : {leader, follower}) {
+    Submit(node, 2, Get{.key = "new", .stale = true});
+    ASSERT_NE(ReplyTo(node, 2), nullptr);
+    EXPECT_TRUE(ReplyTo(node, 2)->entries.empty());
+    EXPECT_EQ(cluster_.replica(node).replicator().Leads(), leadership);
+    cluster_.Step(node, HoldStore{false});
+    EXPECT_EQ(cluster_.replica(node).store().live_keys(), 1u);
+  }
+}
+
+TEST_P(LongWritesTest, AHoldLetsTheWriteInProgressFinishButNoLaterOne) {
+  PutAll();
+  Submit(0, 1, AsCommand(etcd::DeleteRange{{"k", "l"}}));
+  ASSERT_TRUE(RunUntilApplying(0));
+  cluster_.Step(0, HoldStore{true});
+  Submit(1, 2, AsCommand(etcd::Put{"new", "v"}));
+  cluster_.Run(kSecond);
+  EXPECT_FALSE(cluster_.replica(0).IsApplying());
+  EXPECT_EQ(cluster_.replica(0).store().live_keys(), 0u);
+  cluster_.Step(0, HoldStore{false});
+  ExpectKeysEverywhere(1);
+}
+
 INSTANTIATE_TEST_SUITE_P(Modes, LongWritesTest,
                          ::testing::Values(Mode::kRaft, Mode::kOrdered));
 

@@ -285,6 +285,7 @@ void Replica::Step(const Event& event, Effects& effects) {
             ignored_ = seal.ignored;
             replicator.Settle(effects);
           },
+          [&](const HoldStore& hold) { apply_.Hold(hold.is_held, effects); },
       },
       event);
   if (calls_ != nullptr) {
@@ -315,7 +316,7 @@ void Replica::Step(const Event& event, Effects& effects) {
     if (replicator_->WantsEntries()) SupplyEntries(effects);
   }
   writes_.Poll(effects);
-  if (!IsApplying()) PollExpiry(tick == nullptr || has_applied, effects);
+  if (!apply_.HasBacklog()) PollExpiry(tick == nullptr || has_applied, effects);
   next_deadline_ = effects.next_deadline = NextDeadline();
   if (reads_.bytes() > 0) effects.patient = 0;
 }
@@ -486,7 +487,8 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
   recovery_->ForgetDeleted(effects);
   values_.Tick(effects);
   writes_.Flush(effects);
-  if (is_due && !HasProtocol2() && !IsApplying()) expiry_.Expire(effects);
+  if (is_due && !HasProtocol2() && !apply_.HasBacklog())
+    expiry_.Expire(effects);
   if (tick.ends_turn) apply_.ResumeDelivery(effects);
   if (time_.now() >= std::min(writes_.timeout_at(), reads_.timeout_at())) {
     writes_.TimeOut(effects);
@@ -586,8 +588,9 @@ Time Replica::NextDeadline() const {
       HasProtocol2() ? expiry_voter_.deadline() : expiry_.deadline();
   const Time requests = std::min(reads_.timeout_at(), writes_.NextDeadline());
   return Earliest(replicator_->NextDeadline(), requests,
-                  IsApplying() ? kNever : expiry, recovery_->NextDeadline(),
-                  values_.NextDeadline(), apply_.NextDeadline(time_.now()),
+                  apply_.HasBacklog() ? kNever : expiry,
+                  recovery_->NextDeadline(), values_.NextDeadline(),
+                  apply_.NextDeadline(time_.now()),
                   calls_ == nullptr ? kNever : calls_->NextDeadline());
 }
 

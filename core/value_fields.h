@@ -180,6 +180,11 @@ void FieldsOf(Archive& archive, SealEpoch& seal) {
   archive(seal.is_sealed, seal.ignored);
 }
 
+template <typename Archive>
+void FieldsOf(Archive& archive, HoldStore& hold) {
+  archive(hold.is_held);
+}
+
 // All but what is injected.
 template <typename Archive>
 void FieldsOf(Archive& archive, Config& config) {

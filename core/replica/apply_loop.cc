@@ -48,8 +48,14 @@ void ApplyLoop::EndReplay() {
   if (std::exchange(is_replaying_, false)) delivered_ = std::vector<Delivery>();
 }
 
+void ApplyLoop::Hold(bool is_held, Effects& effects) {
+  is_held_ = is_held && Pause();
+  // At once, so that entries are applied even if the next hold follows in the same turn.
+  ResumeDelivery(effects);
+}
+
 void ApplyLoop::ResumeDelivery(Effects& effects) {
-  if (!is_busy() && std::exchange(is_paused_, false))
+  if (!HasBacklog() && std::exchange(is_paused_, false))
     uses_.replicator.PauseDelivery(false, effects);
 }
 
@@ -124,7 +130,8 @@ bool ApplyLoop::Pause() {
 
 Time ApplyLoop::NextDeadline(Time now) const {
   if (!is_paused_) return kNever;
-  return is_busy() ? std::max(now, retry_at_) : now;
+  if (is_busy()) return std::max(now, retry_at_);
+  return is_held_ ? kNever : now;
 }
 
 void ApplyLoop::KeepForSnapshot() {

@@ -6,6 +6,8 @@
 //   * nobody reads the store, and
 //   * Effects::delivered and Effects::restored are withheld. They come with the last slice.
 //
+// A long read pauses the protocol in the same way (HoldStore), but leaves the store readable.
+//
 // Work that needs a damaged value waits for its repair. If none comes, the peers have dropped
 // the value or lost it too. Then the node takes their state (Effects::differs), or else exits.
 
@@ -54,6 +56,8 @@ class ApplyLoop {
       : uses_(uses), slicer_(uses.config.digester) {}
 
   bool is_busy() const { return !work_.done(); }
+  // Whether committed entries may be waiting, among them renewals of what seems to have expired.
+  bool HasBacklog() const { return is_busy() || is_held_; }
   bool awaits_repair() const { return slicer_.awaited().has_value(); }
   // Whether it has waited for kRepairOverdue.
   bool IsRepairOverdue(Time now) const {
@@ -63,6 +67,8 @@ class ApplyLoop {
 
   // Applies what was delivered before a restart. Only a damaged value leaves it busy.
   void Replay(std::vector<Delivery> delivered);
+  // See HoldStore.
+  void Hold(bool is_held, Effects& effects);
   // In a Tick that ends a turn: lets the protocol deliver again, if the work is done.
   void ResumeDelivery(Effects& effects);
   // Takes what `effects` have for the store, or else runs the next slice if `ends_turn`. Returns
@@ -78,7 +84,7 @@ class ApplyLoop {
   Time NextDeadline(Time now) const;
 
   // Requires !is_busy().
-  void Fields(auto& archive) { archive(is_paused_); }
+  void Fields(auto& archive) { archive(is_paused_, is_held_); }
 
  private:
   void Begin(Effects& effects);
@@ -101,6 +107,7 @@ class ApplyLoop {
   const Uses uses_;
   Slicer slicer_;
   bool is_paused_ = false;
+  bool is_held_ = false;
   bool is_replaying_ = false;
   // What is being applied.
   std::optional<Restoration> restored_;

@@ -46,6 +46,7 @@ absl::string_view HappeningKindName(Kind kind) {
                                                  "reconfiguration",
                                                  "leadership transfer",
                                                  "seal",
+                                                 "hold",
                                                  "start",
                                                  "restart",
                                                  "join",
@@ -186,6 +187,8 @@ void Chronicle::Describe(const Event& event, NodeId node,
                         sim::Describe(heir->node));
   } else if (const auto* seal = std::get_if<SealEpoch>(&event)) {
     text = seal->is_sealed ? "is sealed" : "is not sealed";
+  } else if (const auto* hold = std::get_if<HoldStore>(&event)) {
+    text = hold->is_held ? "pauses applying" : "resumes applying";
   } else {
     text = "ticks";
   }

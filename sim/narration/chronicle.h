@@ -60,6 +60,7 @@ struct Happening {
     kChangeMembers,
     kLetLead,
     kSeal,
+    kHold,
     // Not a step.
     kStart,
     kRestart,

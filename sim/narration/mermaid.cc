@@ -187,6 +187,7 @@ class Diagram {
       case Kind::kChangeMembers:
       case Kind::kLetLead:
       case Kind::kSeal:
+      case Kind::kHold:
       case Kind::kPersistFailed:
       case Kind::kLoadFailed:
       case Kind::kPause:

@@ -178,6 +178,7 @@ void RunHash::AddOtherEvent(const Event& event) {
           [&](const SealEpoch& seal) {
             Add(seal.is_sealed, seal.ignored.bits());
           },
+          [&](const HoldStore& hold) { Add(hold.is_held, 0); },
       },
       event);
 }

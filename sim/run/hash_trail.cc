@@ -30,7 +30,8 @@ std::string EventText(const Event& event) {
       "receives a peer's clock reading",
       "is asked to reconfigure",
       "is asked to transfer leadership",
-      "is sealed or unsealed"};
+      "is sealed or unsealed",
+      "pauses or resumes applying"};
   static_assert(std::size(kNames) == std::variant_size_v<Event>);
   return std::string(kNames[event.index()]);
 }
