@@ -33,6 +33,8 @@ struct ClientState {
   std::string library;
   std::string library_version;
   Multi multi;
+  // Its last SELECT was refused. Some libraries go on as if it had succeeded.
+  bool wants_other_database = false;
   Time connected;
   Time last_request;
   // Of that: its name, and the word behind it.

@@ -42,6 +42,13 @@ bool IsForSubscribers(absl::string_view name) {
                      });
 }
 
+bool UsesDatabase(const CommandArguments& arguments) {
+  const AllowedStates allowed = NeedsOf(arguments).allowed;
+  // Only commands on keys need a grant, and leave the check for a restore to the replica.
+  return (allowed.restoring && !allowed.no_grant && !allowed.loading) ||
+         absl::EqualsIgnoreCase(arguments[0], "dbsize");
+}
+
 // Empty unless the replica's state refuses the request.
 std::string DenialByState(const ReplicaStatus& replica,
                           const CommandArguments& arguments) {
@@ -110,6 +117,12 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
       client_.HasUsers() ? Denial(client_.user, arguments) : std::string();
   if (denial.empty() && client_.multi.open() && StandsAlone(arguments))
     denial = "ERR Command not allowed inside a transaction";
+  if (denial.empty() && client_.wants_other_database &&
+      UsesDatabase(arguments)) {
+    denial =
+        "ERR this connection has asked for a database that does not exist: "
+        "configure the client for database 0, or send SELECT 0";
+  }
   if (denial.empty() && context.backend != nullptr)
     denial = DenialByState(context.backend->replica(), arguments);
   if (denial.empty() && !client_.verified.ok() &&

@@ -24,8 +24,11 @@ namespace {
 
 constexpr size_t kAny = std::numeric_limits<size_t>::max();
 
-TaskPtr Select(CommandArguments& arguments, ClientState& /*client*/) {
-  if (arguments[1] == "0") return MakeSimple("OK");
+TaskPtr Select(CommandArguments& arguments, ClientState& client) {
+  const bool exists = arguments[1] == "0";
+  // In a transaction, the error discards the commands that it concerns.
+  if (exists || !client.multi.open()) client.wants_other_database = !exists;
+  if (exists) return MakeSimple("OK");
   return MakeError("ERR only database 0 is supported");
 }
 
@@ -51,6 +54,7 @@ TaskPtr Reset(CommandArguments& /*arguments*/, ClientState& client) {
   }
   client.user = nullptr;
   client.name.clear();
+  client.wants_other_database = false;
   client.context.protocol = Protocol::kResp2;
   return MakeSimple("RESET");
 }

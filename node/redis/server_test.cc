@@ -82,6 +82,7 @@ TEST_F(RespServerTest, WhatIsWrongIsRefusedAndTheConnectionGoesOn) {
        "-ERR wrong number of arguments for 'mset' command"},
       {{"SET", "a", "1", "WHAT"}, "-ERR syntax error"},
       {{"SELECT", "1"}, "-ERR only database 0 is supported"},
+      {{"SELECT", "0"}, "+OK"},
       {{"CONFIG", "SET", "save", ""},
        "-ERR CONFIG supports only GET: edit the node's configuration file "
        "instead"},
@@ -103,6 +104,25 @@ TEST_F(RespServerTest, WhatIsWrongIsRefusedAndTheConnectionGoesOn) {
   }
   EXPECT_TRUE(backend_.map.empty());
   EXPECT_EQ(Call(c, {"PING"}), "+PONG");
+}
+
+TEST_F(RespServerTest, AClientOfAnotherDatabaseDoesNotReachDatabase0) {
+  backend_.transacts = true;
+  backend_.map["k"] = "v";
+  StartServer();
+  Connection c = Connect();
+  for (const char* remedy : {"SELECT 0\r\n", "RESET\r\n"}) {
+    Call(c, {"SELECT", "2"});
+    for (const char* command : {"GET k", "SET k 2", "FLUSHDB", "KEYS *",
+                                "SCAN 0", "DBSIZE", "EVAL x 0"}) {
+      Send(c, absl::StrCat(command, "\r\n"));
+      EXPECT_TRUE(absl::StrContains(Read(c), "send SELECT 0")) << command;
+    }
+    EXPECT_EQ(Call(c, {"PING"}), "+PONG");
+    Send(c, remedy);
+    Read(c);
+    EXPECT_EQ(Call(c, {"GET", "k"}), "'v'");
+  }
 }
 
 TEST_F(RespServerTest, TheReplicasErrorsHaveTheirCode) {

@@ -3,7 +3,7 @@
 namespace distdb::node_sim {
 
 const char kConnectionScript[] = R"script(
-redis PING; ping a; ECHO "b\x41 c"; SELECT 0; SELECT 1 => +PONG $1 a $4 bA c +OK -ERR ~
+redis PING; ping a; ECHO "b\x41 c"; SELECT 1; SELECT 0 => +PONG $1 a $4 bA c -ERR ~ +OK
 redis CLIENT GETNAME; CLIENT SETNAME @u; CLIENT GETNAME => $-1 +OK $~ @u
 redis CLIENT SETNAME "a b" => -ERR ~
 redis CLIENT SETINFO LIB-NAME lib; CLIENT ID => +OK :<client>

@@ -207,6 +207,8 @@ absl::Status ExploreRedis(Dice& dice, RedisConnection& redis) {
     requests.insert(requests.begin() + (dice.OneIn(2) ? 0 : 1), {"MULTI"});
     requests.push_back({"EXEC"});
   }
+  // After a refused SELECT, no command would reach a key.
+  requests.insert(requests.begin(), {"SELECT", "0"});
   const RespValue last = redis.CallAll(requests).back();
   return MayTakeEffect(StatusOf(last)) || absl::StartsWith(last.text, "UNSENT")
              ? StatusOf(last)
