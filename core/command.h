@@ -34,8 +34,8 @@ inline constexpr uint32_t kListLimitMax = 10'000;
 // One List answers with a page of keys and values. The entry that brings the
 // page to this size, in bytes, is its last one.
 inline constexpr size_t kListBytesMax = 4 * 1024 * 1024;
-// The Gets of one response return at most so many bytes of stored values. No front end sends a
-// response that large.
+// The Gets of one response return at most so many bytes of values. No front end sends a response
+// that large.
 inline constexpr size_t kJoinedGetsBytesMax = 48 * 1024 * 1024;
 
 enum class MutationKind : uint8_t { kPut = 1, kDelete = 2 };

@@ -239,6 +239,11 @@ Duration SendIdleTime(int socket) {
                           : std::numeric_limits<Duration>::max();
 }
 
+Duration RoundTripTime(int socket) {
+  const std::optional<tcp_info> info = TcpInfoOf(socket);
+  return info.has_value() ? Duration{info->tcpi_rtt} * kMicrosecond : 0;
+}
+
 size_t QueuedConnections(const UniqueFd& listener) {
   // For a listener, Linux reports the length of its accept queue in this field.
   if (const std::optional<tcp_info> info = TcpInfoOf(listener.get()))

@@ -71,6 +71,9 @@ absl::StatusOr<Endpoint> LocalEndpoint(const UniqueFd& socket);
 // megabytes, so a slow reader may take data steadily while no write succeeds.
 Duration SendIdleTime(int socket);
 
+// As TCP estimates it, or 0 if that is unknown.
+Duration RoundTripTime(int socket);
+
 // How many connections wait to be accepted.
 size_t QueuedConnections(const UniqueFd& listener);
 

@@ -181,6 +181,14 @@ void Admission::RefuseWritesOf(const std::set<std::string>& users,
   }
 }
 
+void Admission::RefuseWritesAfter(const WriteId& id, const absl::Status& why) {
+  FairQueue& queue = ordinary_.queue;
+  while (const WaitingWrite* const first = queue.FirstOf(id.first.value())) {
+    if (first->request.client != id.first || first->id() < id) return;
+    Refuse(queue.Remove(first->id()), why);
+  }
+}
+
 void Admission::RefuseAll(const absl::Status& why) {
   for (Lane* const lane : {&urgent_, &ordinary_}) {
     while (!lane->queue.empty()) Refuse(lane->queue.Pop(), why);

@@ -47,6 +47,9 @@ class Admission {
   void Abandon(uint64_t connection, Time arrived_by);
   void RefuseWritesOf(const std::set<std::string>& users,
                       const absl::Status& why);
+  // Refuses the waiting writes of the connection with the number `id.first`, if all of them have
+  // higher request ids.
+  void RefuseWritesAfter(const WriteId& id, const absl::Status& why);
   // Refuses all that wait.
   void RefuseAll(const absl::Status& why);
 

@@ -125,8 +125,8 @@ void ReadQueue::Serve(ClientId client, RequestId request,
              entry != nullptr) {
     const ValueView value = get->ReadsValue() ? entry->value : ValueView();
     reply.value_bytes = entry->value.size();
-    if (value.is_stored()) joined_bytes_ += get->part.In(value.size()).second;
-    if (value.is_stored() && joined_bytes_ > kJoinedGetsBytesMax) {
+    joined_bytes_ += get->part.In(value.size()).second;
+    if (joined_bytes_ > kJoinedGetsBytesMax) {
       reply.status = absl::InvalidArgumentError(
           "the values are too large to read at once: request fewer keys");
       return effects.replies.push_back(std::move(reply));

@@ -65,6 +65,8 @@ class RequestParser {
   absl::StatusOr<std::optional<Arguments>> Next();
 
   size_t buffered_bytes() const { return buffer_.size(); }
+  // Whether Next has returned every request of which a byte was appended.
+  bool is_between_requests() const { return buffer_.empty() && missing_ == 0; }
   // As of ByteQueue.
   void GiveBack(size_t kept) { buffer_.GiveBack(kept); }
 

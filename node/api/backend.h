@@ -49,7 +49,8 @@ class Backend {
   // Requests of one client may be in flight together: writes and transactions,
   // which must take effect in the order in which they were started, and reads,
   // of other keys than those. A read must see what was answered before it was started;
-  // no write of its keys is started before it is answered.
+  // no write of its keys is started before it is answered. After a transient refusal of a write
+  // (refusal.h), the client's later writes that are in flight are refused too.
   //
   // A write is checked again by the latest permissions of `user`, which is null for an anonymous
   // client. Times of expiry are those of wall clocks, here and in the reply.
@@ -68,6 +69,12 @@ class Backend {
   virtual void Abandon(ClientId /*client*/, Duration /*waited*/) {}
   // Whether so many wait that each client should start only one at a time.
   virtual bool IsBacklogged() const { return false; }
+
+  // In a mode with a log. While it is paused, the replica begins to apply no further entry, so only
+  // a state transfer changes a store that can be read. It is called like Execute.
+  virtual void PauseApplying(bool /*is_paused*/) {}
+  // How many have replaced the store.
+  virtual uint64_t StateTransfers() const { return 0; }
 
   // What it holds is behind a ReadGate.
   virtual const ReplicaStatus& replica() const = 0;

@@ -15,14 +15,17 @@ missing, the library is skipped with a message. Exits with 1 if one is skipped o
 import argparse
 import re
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
 from etcd_servers import Distdb, Etcd, Servers
+from launcher import PATIENCE, wait_until
 
 PROGRAMS = Path(__file__).resolve().parent / 'programs'
 OF_CLIENTS = ('connect', 'pipeline', 'transaction', 'scan', 'restart')
@@ -31,7 +34,7 @@ OF_SCRIPTS = ('connect', 'script', 'restart')
 OF_ETCD = ('connect', 'transaction', 'watch', 'restart')
 OF_FULL_ETCD = ('connect', 'transaction', 'watch', 'history', 'lease', 'lock', 'restart')
 STEPS = ('connect', 'pipeline', 'transaction', 'scan', 'expiry', 'script', 'watch', 'history',
-         'lease', 'lock', 'election', 'snapshot', 'restart')
+         'lease', 'lock', 'election', 'snapshot', 'retry', 'restart')
 INSTALL_PATIENCE = 600.0
 
 
@@ -152,6 +155,8 @@ LIBRARIES = (
     Library('node-redis', 'npm', prepare_node('redis', 'node_redis.mjs')),
     Library('ioredis', 'npm', prepare_node('ioredis', 'ioredis.mjs')),
     Library('go-redis', 'go', prepare_go('github.com/redis/go-redis/v9', 'go_redis.go')),
+    Library('go-redis-retry', 'go', prepare_go('github.com/redis/go-redis/v9', 'go_redis_retry.go'),
+            ('connect', 'retry'), 'raft'),
     Library('jedis', 'mvn', prepare_java('redis.clients', 'jedis', 'Jedis.java')),
     Library('lettuce', 'mvn', prepare_java('io.lettuce', 'lettuce-core', 'Lettuce.java')),
     Library('redis-rs', 'cargo', prepare_rust),
@@ -204,6 +209,29 @@ LIBRARIES = (
 
 # --- A program's run ---
 
+def stall(nodes: Servers, port: int, go: Callable[[], None]) -> None:
+    """Calls `go` while a large write fills the first node's window, and the other nodes pause for
+    just long enough that it refuses the writes that have queued."""
+    others = range(1, len(nodes.ports))
+    with socket.create_connection(('127.0.0.1', port), PATIENCE) as busy:
+        replies = busy.makefile('rb')
+
+        def writes() -> bool:
+            busy.sendall(b'SET warm up\r\n')
+            return replies.readline() == b'+OK\r\n'
+
+        wait_until(writes, 'the node accepts writes')
+        for node in others:
+            nodes.pause(node)
+        busy.sendall(b'*3\r\n$3\r\nSET\r\n$3\r\nbig\r\n$1000000\r\n%s\r\n' % bytes(1_000_000))
+        time.sleep(0.2)
+        go()
+        time.sleep(2)
+        for node in others:
+            nodes.go_on(node)
+        replies.readline()
+
+
 def try_program(prepared: Prepared, nodes: Servers, port: int,
                 folder: Path) -> tuple[list[str], str]:
     """The steps that it got through, and what it said on standard error."""
@@ -212,14 +240,19 @@ def try_program(prepared: Prepared, nodes: Servers, port: int,
         program = subprocess.Popen([*prepared.command, str(port)], cwd=folder, text=True,
                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=errors)
         assert program.stdin and program.stdout
+
+        def go() -> None:
+            print(file=program.stdin, flush=True)
+
         for line in program.stdout:
             word = line.strip()
             if word == 'restart':
                 nodes.end(0)
                 nodes.start(0)
                 nodes.wait_for(0)
-                program.stdin.write('\n')
-                program.stdin.flush()
+                go()
+            elif word == 'stall':
+                stall(nodes, port, go)
             elif word == 'done':
                 passed.append('restart')
             elif word in STEPS:

@@ -58,7 +58,10 @@ absl::Status Insist(const std::function<absl::Status()>& write,
         absl::StartsWith(status.message(), "TRYAGAIN") ||
         (absl::StartsWith(status.message(), "TIMEOUT") &&
          absl::Now() < deadline) ||
-        (absl::StartsWith(status.message(), "OOM") && tries < kTriesWhenFull);
+        // In a long pipeline, UNAVAILABLE stands for TRYAGAIN.
+        ((absl::StartsWith(status.message(), "OOM") ||
+          absl::StartsWith(status.message(), "UNAVAILABLE")) &&
+         tries < kTriesWhenFull);
     if (!may_pass || tries == kTriesMax) {
       return status;
     }

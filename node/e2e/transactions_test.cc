@@ -4,6 +4,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -197,6 +200,42 @@ TEST_P(TransactionsTest, ABackupSaysWhenKeysExpire) {
   EXPECT_EQ(elsewhere.exit, (ChildExit{0, 0})) << elsewhere.err;
   RespClient there = Connect(*other, 1);
   EXPECT_EQ(absl::StrCat(Call(there, {"PEXPIRETIME", "k"}).integer), kTime);
+}
+
+TEST_P(TransactionsTest, AReadOfManyKeysSeesOneState) {
+  const std::unique_ptr<LocalCluster> cluster = StartCluster(GetParam());
+  Words keys;
+  for (int i = 0; i < 2'500; ++i) keys.push_back(absl::StrCat("k", i));
+  const auto with_keys = [&](const std::string& name, ptrdiff_t count) {
+    Words words = {name};
+    words.insert(words.end(), keys.begin(), keys.begin() + count);
+    return words;
+  };
+  const ptrdiff_t all = std::ssize(keys);
+  std::atomic<int> writes = 0;
+  const std::jthread writer([&](const std::stop_token& stop) {
+    RespClient client = Connect(*cluster, 1);
+    Words set_all = {"MSET"};
+    for (const std::string& key : keys)
+      set_all.insert(set_all.end(), {key, "v"});
+    for (; !stop.stop_requested(); ++writes)
+      Call(client, writes % 2 == 0 ? set_all : with_keys("DEL", all));
+  });
+  RespClient client = Connect(*cluster, 2);
+  const auto expect_all_or_none = [&](const Words& words, int64_t count) {
+    const RespValue reply = Call(client, words);
+    const int64_t found =
+        reply.integer +
+        std::ranges::count(reply.elements, RespType::kBulk, &RespValue::type);
+    EXPECT_TRUE(found == 0 || found == count) << words[0] << ": " << found;
+  };
+  while (writes < 100 && !HasFailure()) {
+    expect_all_or_none(with_keys("MGET", 500), 500);
+    for (const char* name : {"MGET", "EXISTS", "TOUCH"})
+      expect_all_or_none(with_keys(name, all), all);
+    expect_all_or_none({"KEYS", "k*"}, all);
+    expect_all_or_none({"DBSIZE"}, all);
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Modes, TransactionsTest,

@@ -15,6 +15,7 @@
 #include "core/types.h"
 #include "node/api/sign_in_pace.h"
 #include "node/api/users.h"
+#include "node/redis/atomic_read.h"
 #include "node/redis/client_list.h"
 #include "node/redis/commands/acl.h"
 #include "node/redis/commands/answers.h"
@@ -154,7 +155,8 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
   TaskPtr task = own != nullptr ? Carry(*own, arguments, client_)
                                 : ParseCommand(std::move(arguments), context);
   task->set_protocol(context.protocol);
-  if (!queued) return task;
+  if (!queued)
+    return context.transacts ? MakeAtomic(std::move(task)) : std::move(task);
   return client_.multi.Add(std::move(task), bytes, has_memory);
 }
 

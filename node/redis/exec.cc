@@ -87,6 +87,8 @@ class ReadTogether : public Together {
   explicit ReadTogether(std::vector<TaskPtr> commands)
       : Together(Access::kReadAlone, std::move(commands)) {}
 
+  ReadSpan Span() const override { return ReadSpan::kBarrier; }
+
   void Start(std::vector<PartRequest>& requests) override {
     calls_ = StartAll();
     for (const TaskPtr& command : commands()) {

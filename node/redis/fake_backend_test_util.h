@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <string>
@@ -42,9 +43,22 @@ class FakeBackend : public Backend, private FakeStatus {
   void Execute(ClientId client, RequestId request, Command command,
                const User* /*user*/) override {
     EXPECT_FALSE(answering_) << "the backend is called from the loop only";
+    const Get* const get = std::get_if<Get>(&command);
+    const List* const list = std::get_if<List>(&command);
+    if (get != nullptr || list != nullptr) {
+      barriers += (get != nullptr ? get->stale : list->stale) ? 0 : 1;
+      reads_while_paused += is_paused ? 1 : 0;
+    }
     pending.push_back({client, request, std::move(command)});
     pending_max = std::max(pending_max, pending.size());
   }
+  void PauseApplying(bool pauses_now) override {
+    EXPECT_FALSE(answering_) << "the backend is called from the loop only";
+    EXPECT_NE(std::exchange(is_paused, pauses_now), pauses_now);
+    pauses += pauses_now ? 1 : 0;
+  }
+  uint64_t StateTransfers() const override { return state_transfers; }
+  Duration RequestTimeout() const override { return request_timeout; }
   void Abandon(ClientId /*client*/, Duration waited) override {
     abandons_after = std::min(abandons_after, waited);
   }
@@ -89,6 +103,12 @@ class FakeBackend : public Backend, private FakeStatus {
 
   std::deque<Pending> pending;
   size_t pending_max = 0;
+  size_t barriers = 0;
+  bool is_paused = false;
+  size_t pauses = 0;
+  size_t reads_while_paused = 0;
+  uint64_t state_transfers = 0;
+  Duration request_timeout = 5 * kSecond;
   Duration abandons_after = kNever.value();
   bool notes_prefetches = false;
   mutable std::vector<std::string> prefetched_keys;

@@ -9,6 +9,7 @@
 
 #include "absl/hash/hash.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/check.h"
 #include "core/command.h"
@@ -17,6 +18,7 @@
 #include "core/types.h"
 #include "net/codec/byte_queue.h"
 #include "net/resp/request_parser.h"
+#include "node/api/refusal.h"
 #include "node/redis/commands/task.h"
 
 namespace distdb {
@@ -24,7 +26,11 @@ namespace {
 
 // A RequestId is the task's serial and the part within it.
 constexpr int kPartBits = 21;
-static_assert(kArgumentsMax < (size_t{1} << kPartBits));
+static_assert(kArgumentsMax < kBarrierPart && kBarrierPart < (1U << kPartBits));
+
+constexpr absl::string_view kTryAgain = "-TRYAGAIN ";
+constexpr absl::string_view kLoading = "-LOADING ";
+constexpr absl::string_view kUnavailable = "-UNAVAILABLE ";
 
 // The line in which all writes stand, with the reads that may look at any key.
 constexpr uint64_t kAllKeys = 0;
@@ -36,6 +42,11 @@ bool IsRead(const Task& task) {
   return task.access() == Access::kRead || task.access() == Access::kReadAlone;
 }
 
+bool MayWrite(const Pipeline::BackendRequest& request) {
+  return request.job != nullptr ||
+         (request.reader == nullptr && IsWrite(request.command));
+}
+
 }  // namespace
 
 void Pipeline::Add(TaskPtr task, size_t bytes) {
@@ -44,6 +55,7 @@ void Pipeline::Add(TaskPtr task, size_t bytes) {
   has_been_large_ |= entries_.size() > kSmallPipeline;
   Entry& entry = At(serial);
   entry.task = std::move(task);
+  entry.is_fenced_off = is_fenced_;
   if (entry.task->access() == Access::kNone) {
     // It knows its answer, and asks for nothing.
     entry.task->Start(parts_);
@@ -176,6 +188,13 @@ void Pipeline::PassOn(uint64_t serial, std::vector<BackendRequest>& requests) {
     requests.push_back({RequestId((serial << kPartBits) | part.part),
                         std::move(part.command), std::move(part.job),
                         part.reader});
+    if (!MayWrite(requests.back())) continue;
+    Entry& entry = At(serial);
+    DISTDB_CHECK(!entry.writing_part.has_value(),
+                 "a task has one write in flight");
+    entry.writing_part = part.part;
+    entry.has_tried_to_write = true;
+    ++writes_in_flight_;
   }
 }
 
@@ -189,7 +208,15 @@ void Pipeline::HandleReply(Reply reply, std::vector<BackendRequest>& requests) {
   Entry& entry = At(serial);
   Task& task = *entry.task;
   DISTDB_CHECK(!task.done(), "a reply answers a request, once");
-  if (entry.reads_keys && reply.status.ok()) {
+  if (entry.writing_part == part) {
+    entry.writing_part.reset();
+    --writes_in_flight_;
+    if (!IsTransientRefusal(reply.status)) {
+      entry.may_have_written = true;
+      last_written_ = std::max(last_written_.value_or(0), serial);
+    }
+  }
+  if (entry.reads_keys && part != kBarrierPart && reply.status.ok()) {
     ++(reply.entries.empty() ? counts_.misses : counts_.hits);
   }
   parts_.clear();
@@ -201,6 +228,7 @@ void Pipeline::HandleReply(Reply reply, std::vector<BackendRequest>& requests) {
 void Pipeline::Finish(uint64_t serial) {
   Entry& entry = At(serial);
   Count(*entry.task);
+  Fence(serial);
   const size_t bytes = entry.task->reply().size();
   answer_bytes_ += bytes;
   write_bytes_in_flight_ -= std::exchange(entry.bytes, 0);
@@ -236,8 +264,57 @@ void Pipeline::Count(Task& task) {
   stats_->Note(task.note().name(), end, took);
 }
 
-void Pipeline::TakeAnswers(ByteQueue& output) {
+void Pipeline::Fence(uint64_t serial) {
+  Entry& entry = At(serial);
+  const std::string& answer = entry.task->reply();
+  // A script may return any error of its own.
+  if (!absl::StartsWith(answer, "-") || entry.may_have_written) return;
+  // Otherwise a client that keeps sending would renew the fence for ever.
+  if (entry.is_fenced_off && entry.has_tried_to_write &&
+      !absl::StartsWith(answer, kLoading))
+    return;
+  if (!absl::StartsWith(answer, kTryAgain) &&
+      !absl::StartsWith(answer, kLoading) &&
+      (!absl::StartsWith(answer, kUnavailable) || IsRead(*entry.task)))
+    return;
+  entry.is_refusal = is_fenced_ = true;
+  ++refusals_;
+  for (uint64_t later = serial + 1; later < first_serial_ + entries_.size();
+       ++later)
+    At(later).is_fenced_off = true;
+}
+
+bool Pipeline::IsFencedOff(const BackendRequest& request) const {
+  return MayWrite(request) && At(request.id.value() >> kPartBits).is_fenced_off;
+}
+
+void Pipeline::LiftFence() {
+  DISTDB_CHECK(!HasRefusal(), "the client cannot have seen the refusal");
+  is_fenced_ = has_released_refusal_ = false;
+}
+
+void Pipeline::ReleaseRefusal(Tail tail) {
+  --refusals_;
+  const bool is_first = !std::exchange(has_released_refusal_, true);
+  std::string& answer = entries_.front().task->reply();
+  const bool is_loading = absl::StartsWith(answer, kLoading);
+  // Nothing tells where the client's pipeline began, so for LOADING any earlier write counts.
+  const bool may_be_repeated =
+      is_loading ? tail == Tail::kComplete && !last_written_.has_value()
+                 : (tail == Tail::kComplete || !is_first) &&
+                       last_written_.value_or(0) <= first_serial_;
+  if (may_be_repeated) return;
+  answer_bytes_ -= answer.size();
+  answer = absl::StrCat(kUnavailable, answer.substr(answer.find(' ') + 1));
+  answer_bytes_ += answer.size();
+}
+
+void Pipeline::TakeAnswers(ByteQueue& output, Tail tail) {
   while (!entries_.empty() && entries_.front().task->done()) {
+    if (entries_.front().is_refusal) {
+      if (tail == Tail::kArriving || writes_in_flight_ > 0) break;
+      ReleaseRefusal(tail);
+    }
     const std::string& answer = entries_.front().task->reply();
     answer_bytes_ -= answer.size();
     counts_.errors += absl::StartsWith(answer, "-") ? 1 : 0;

@@ -24,6 +24,12 @@
 // one MGET, SCAN or the like. A write whose answer has values in it, such as
 // GETDEL, counts as a read, too. The oldest request always may go on, unless the
 // client leaves kAnswersBytesMax unread.
+//
+// Refusals. After TRYAGAIN or LOADING, and after UNAVAILABLE for a write, the pipeline is *fenced*:
+// no later request may write, until its owner lifts the fence. Libraries repeat a whole pipeline:
+// go-redis if its first reply is TRYAGAIN or LOADING, and redis-py if any reply is LOADING. So a
+// refusal is held until the writes in flight are answered, and its code becomes UNAVAILABLE unless
+// such a repetition is safe.
 
 #ifndef DISTDB_NODE_REDIS_PIPELINE_H_
 #define DISTDB_NODE_REDIS_PIPELINE_H_
@@ -32,6 +38,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <queue>
 #include <vector>
 
@@ -60,6 +67,13 @@ class Pipeline {
     uint64_t hits = 0;
     uint64_t misses = 0;
     uint64_t errors = 0;
+  };
+
+  // What is known of the requests that the client sends before it reads a reply.
+  enum class Tail : uint8_t {
+    kArriving,  // Refusals are held.
+    kUnknown,   // Some may come after the fence is lifted.
+    kComplete,  // All have been added.
   };
 
   struct BackendRequest {
@@ -105,7 +119,15 @@ class Pipeline {
   // Requires the reply to a request that has not had one.
   void HandleReply(Reply reply, std::vector<BackendRequest>& requests);
 
-  void TakeAnswers(ByteQueue& output);
+  void TakeAnswers(ByteQueue& output, Tail tail = Tail::kComplete);
+
+  // Whether the request would write behind a refusal. Then it must get an error instead.
+  bool IsFencedOff(const BackendRequest& request) const;
+  bool is_fenced() const { return is_fenced_; }
+  // Whether TakeAnswers has yet to return a refusal.
+  bool HasRefusal() const { return refusals_ > 0; }
+  // For the requests that are added from now on. Requires !HasRefusal().
+  void LiftFence();
 
   const Counts& counts() const { return counts_; }
 
@@ -115,6 +137,11 @@ class Pipeline {
     size_t bytes = 0;  // Of the request; from its start, of what it writes.
     bool tells_values = false;
     bool reads_keys = false;  // It asks for one key with each request.
+    bool is_fenced_off = false;
+    bool is_refusal = false;  // It has caused the fence, or would have.
+    bool has_tried_to_write = false;
+    bool may_have_written = false;
+    std::optional<uint32_t> writing_part;  // While it is in flight.
     // Where it stands in KeyOrder, and in how many of these not at the head.
     absl::InlinedVector<uint64_t, 2> lines;
     size_t waits = 0;
@@ -134,6 +161,9 @@ class Pipeline {
   // Its answer is there.
   void Finish(uint64_t serial);
   void Count(Task& task);
+  void Fence(uint64_t serial);
+  // Requires that the first entry is a refusal, and that no write is in flight.
+  void ReleaseRefusal(Tail tail);
   // An empty one, the memory that it took when there was much to do.
   void GiveBackMemory();
 
@@ -151,6 +181,13 @@ class Pipeline {
   std::priority_queue<uint64_t, std::vector<uint64_t>, std::greater<>> reads_;
   // Writes of all keys that are not answered, in order.
   Fifo<uint64_t> barriers_;
+
+  bool is_fenced_ = false;
+  bool has_released_refusal_ = false;  // Since the fence was raised.
+  size_t refusals_ = 0;
+  size_t writes_in_flight_ = 0;
+  // The latest serial that may have taken effect.
+  std::optional<uint64_t> last_written_;
 
   Counts counts_;
   size_t request_bytes_ = 0;

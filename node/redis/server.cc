@@ -28,6 +28,7 @@
 #include "node/api/sign_in_pace.h"
 #include "node/api/users.h"
 #include "node/redis/admission.h"
+#include "node/redis/apply_pauser.h"
 #include "node/redis/client_list.h"
 #include "node/redis/command_stats.h"
 #include "node/redis/commands/acl.h"
@@ -70,7 +71,10 @@ class Server : public RespServer, public Session::Owner {
                     .descriptors = options_.descriptors}),
         memory_{.session_bytes_max = options_.client_bytes_max,
                 .all_bytes_max = options_.all_clients_bytes_max} {}
-  ~Server() override { loop_->Cancel(sweep_timer_); }
+  ~Server() override {
+    loop_->Cancel(sweep_timer_);
+    for (const auto& [id, session] : sessions_) session->FlushRefusals();
+  }
 
   absl::Status Start();
 
@@ -129,6 +133,7 @@ class Server : public RespServer, public Session::Owner {
   ScriptRunner scripts_{loop_, backend_, &reads_.gate(),
                         options_.value_bytes_max,
                         [this](Reply reply) { OnReply(std::move(reply)); }};
+  ApplyPauser pauser_{loop_, backend_};
   SessionMemory memory_;
   // Unlike Abseil's tables, it has the same order in each process, which the simulator needs.
   struct ByNumber {
@@ -191,6 +196,7 @@ void Server::Accept(UniqueFd socket) {
       std::move(stream),
       CommandContext{.backend = backend_,
                      .gate = &reads_.gate(),
+                     .pauser = &pauser_,
                      .cursors = &cursors_,
                      .users = &options_.users,
                      .user_source = options_.user_source,

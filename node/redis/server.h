@@ -31,7 +31,7 @@
 // Errors a client may meet, by their first word: ERR (the request is wrong),
 // TRYAGAIN (too much in flight, or too few nodes up; nothing was done),
 // UNAVAILABLE (the disk is full, nothing was done), TIMEOUT (a write may still
-// take effect).
+// take effect). A refusal leaves no gap in a pipeline (pipeline.h).
 //
 // Bounds, and what happens:
 //   - beyond clients_max connections, or per_address_max of one address, the

@@ -23,7 +23,9 @@
 #include "net/socket.h"
 #include "net/stream.h"
 #include "node/api/backend.h"
+#include "node/api/refusal.h"
 #include "node/api/user_source.h"
+#include "node/redis/apply_pauser.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/request_note.h"
 #include "node/redis/commands/task.h"
@@ -67,6 +69,7 @@ Session::~Session() {
   loop_->Cancel(pump_timer_);
   loop_->Cancel(linger_timer_);
   loop_->Cancel(held_timer_);
+  loop_->Cancel(refusal_timer_);
   loop_->Remove(stream_->socket().get());
   // What is left unread would make the system reset the connection, and the
   // client might not see the last reply.
@@ -157,6 +160,10 @@ void Session::Read() {
   if (read->closed && backlog_.empty() && pipeline_.AwaitsOnlyOneWrite())
     AbandonWrites();
   if (read->closed) input_ended_at_ = loop_->now();
+  if (read->bytes > 0) {
+    last_input_at_ = loop_->now();
+    MaybeLiftFence();
+  }
   bytes_in_ += read->bytes;
   const absl::string_view bytes(buffer, read->bytes);
   if (discarding_) {
@@ -211,8 +218,14 @@ void Session::SendRequests() {
   is_sending_ = true;
   // A read that is served at once may append requests.
   for (size_t next = 0; next < requests_.size();) {
+    const bool is_fenced_off = pipeline_.IsFencedOff(requests_[next]);
     auto& [request, command, job, reader] = requests_[next++];
-    if (job != nullptr) {
+    if (is_fenced_off) {
+      pipeline_.HandleReply({.client = id(),
+                             .request = request,
+                             .status = FollowsRefusedCommand()},
+                            requests_);
+    } else if (job != nullptr) {
       context_.scripts->Add(id(), request, std::move(job));
     } else if (reader != nullptr) {
       ReadStore(request, reader);
@@ -231,11 +244,13 @@ void Session::ReadStore(RequestId request, StoreReader* reader) {
     if (is_sending_) return pipeline_.HandleReply(std::move(reply), requests_);
     owner_->OnReply(std::move(reply));
   };
+  if (PauseTicket* const ticket = reader->Ticket())
+    return context_.pauser->Add(*ticket, [answer] { answer({}); });
   const auto serve = [reader, answer](const StoreView& view) {
     reader->Read(view);
     answer(absl::OkStatus());
   };
-  context_.gate->Read(id().value(), reader->Needs(), serve, answer);
+  context_.gate->Read(id().value(), reader->RemainingNeeds(), serve, answer);
 }
 
 void Session::ParseRequests(size_t& bytes_max) {
@@ -354,11 +369,62 @@ void Session::EndWith(absl::string_view error) {
 
 void Session::TakeAnswers() {
   const bool was_empty = output_.empty();
-  pipeline_.TakeAnswers(output_);
+  pipeline_.TakeAnswers(output_, pipeline_.HasRefusal()
+                                     ? AwaitTail()
+                                     : Pipeline::Tail::kComplete);
   if (was_empty && !output_.empty()) stalled_since_ = loop_->now();
 }
 
+Pipeline::Tail Session::AwaitTail() {
+  refusals_end_.reset();
+  const Time now = loop_->now();
+  if (fenced_since_ == kNever) {
+    fenced_since_ = now;
+    // A sender with a full congestion window pauses for a round trip.
+    pipeline_pause_ =
+        std::min(kPipelinePause + 2 * RoundTripTime(stream_->socket().get()),
+                 kRefusalDelayMax);
+  }
+  // No later request can escape the fence.
+  if (!parsing_ || input_ended()) return Pipeline::Tail::kComplete;
+  const Time limit = fenced_since_ + kRefusalDelayMax;
+  const Time paused_at = last_input_at_ + pipeline_pause_;
+  if (now >= paused_at && !HasUnreadInput()) {
+    if (HasParsedAllInput()) return Pipeline::Tail::kComplete;
+    // The rest is parsed only after this reply.
+    if (!HasRoom()) return Pipeline::Tail::kUnknown;
+  }
+  if (now >= limit) return Pipeline::Tail::kUnknown;
+  loop_->Cancel(refusal_timer_);
+  refusal_timer_ =
+      loop_->AddTimer(now < paused_at ? std::min(paused_at, limit) : limit,
+                      [this] { PumpLater(); });
+  return Pipeline::Tail::kArriving;
+}
+
+bool Session::HasParsedAllInput() const {
+  return backlog_.empty() && held_.empty() && parser_.is_between_requests();
+}
+
+bool Session::HasUnreadInput() const {
+  return PeekInput(stream_->socket().get()) == PendingInput::kBytes;
+}
+
+void Session::MaybeLiftFence() {
+  if (!refusals_end_.has_value() || pipeline_.HasRefusal() ||
+      !HasParsedAllInput() || !output_.empty() ||
+      UnacknowledgedBytes(stream_->socket()) > bytes_out_ - *refusals_end_)
+    return;
+  pipeline_.LiftFence();
+  refusals_end_.reset();
+  fenced_since_ = kNever;
+}
+
 void Session::Flush() {
+  // Afterwards, unread input could already be the client's reaction.
+  if (pipeline_.is_fenced() && !pipeline_.HasRefusal() &&
+      !refusals_end_.has_value() && !HasUnreadInput())
+    refusals_end_ = bytes_out_ + output_.size();
   size_t total = 0;
   while (!output_.empty() && !socket_is_full_ && !broken_) {
     const absl::string_view bytes =
@@ -383,6 +449,13 @@ void Session::Flush() {
   }
   if (CanGoOn()) PumpLater();
   Update();
+}
+
+void Session::FlushRefusals() {
+  if (!pipeline_.HasRefusal()) return;
+  parsing_ = false;
+  TakeAnswers();
+  Flush();
 }
 
 void Session::Linger() {

@@ -30,6 +30,12 @@
 //              kLingerBytesMax, counted from the error, and kLingerMax
 //   finished
 //
+// After a refusal (pipeline.h), no write is applied that the client has sent before it could see
+// that refusal. RESP does not mark the end of a pipeline, so the refusal is held until the client
+// has paused between two requests for kPipelinePause and two round trips, but no longer than
+// kRefusalDelayMax. The fence is lifted once the client's TCP has acknowledged the refusal, and all
+// that had arrived is parsed.
+//
 // An idle one holds no buffer of more than kIdleBytesMax.
 //
 // Bounds: SessionMemory; and whatever others hold, so that each client gets on,
@@ -71,6 +77,8 @@ inline constexpr size_t kIdleBytesMax = 512;
 inline constexpr size_t kStrangerReadBytes = 16 * 1024;
 inline constexpr size_t kLingerBytesMax = size_t{1024} * 1024 * 1024;
 inline constexpr Duration kLingerMax = 10 * kSecond;
+inline constexpr Duration kPipelinePause = 20 * kMillisecond;
+inline constexpr Duration kRefusalDelayMax = 500 * kMillisecond;
 
 // What the sessions of a server hold of requests and answers, and how much of
 // it may be a backlog.
@@ -125,6 +133,9 @@ class Session : public FdHandler {
 
   // Writes the replies that are due. Calls neither Backend nor Owner.
   void Flush();
+
+  // The server ends. Sends the refusals that are still held, as nothing can follow them.
+  void FlushRefusals();
 
   // To be called every now and then. Ends the pipeline with an error, and
   // returns true, when no more of it fits into memory and the client has taken
@@ -188,6 +199,12 @@ class Session : public FdHandler {
   // The last answer: no more requests are looked for.
   void EndWith(absl::string_view error);
   void TakeAnswers();
+  // Requires a refusal in the pipeline. Asks for another Pump if the tail is still arriving.
+  Pipeline::Tail AwaitTail();
+  bool HasParsedAllInput() const;
+  bool HasUnreadInput() const;
+  // Before new input is added.
+  void MaybeLiftFence();
   void Linger();
   // Whether Pump would find something to do.
   bool CanGoOn() const;
@@ -231,6 +248,13 @@ class Session : public FdHandler {
   std::vector<Pipeline::BackendRequest> requests_;
   bool is_sending_ = false;
   ByteQueue output_;
+
+  Time last_input_at_;
+  Time fenced_since_ = kNever;
+  Duration pipeline_pause_ = 0;
+  TimerId refusal_timer_;
+  // A value of bytes_out_ that includes all refusals, and at which no input was unread.
+  std::optional<uint64_t> refusals_end_;
 
   // The client may still make requests; false after QUIT or an error.
   bool parsing_ = true;

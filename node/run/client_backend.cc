@@ -1,10 +1,12 @@
 #include "node/run/client_backend.h"
 
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "core/apply/authorize.h"
@@ -20,6 +22,7 @@
 #include "core/service/service.h"
 #include "core/store/batch.h"
 #include "core/store/clocks.h"
+#include "node/api/refusal.h"
 #include "node/redis/commands/history_commands.h"
 #include "node/run/expiry_times.h"
 #include "node/run/port_options.h"
@@ -60,6 +63,9 @@ void ClientBackend::Execute(ClientId client, RequestId request, Command command,
                             const User* user) {
   Request asked{client, request, std::move(command)};
   if (!IsWrite(asked.command)) return Submit(std::move(asked));
+  pipelined_.Add(client, request);
+  if (pipelined_.FollowsRefusal(client, request))
+    return Refuse(client, request, FollowsRefusedCommand());
   asked.account = users_.AccountOf(user);
   Submit(std::move(asked),
          {.connection = client.value(),
@@ -87,7 +93,8 @@ void ClientBackend::Submit(Request asked, flow::Sender sender) {
     sender.has_deadline |= config_.has_request_timeout_ms();
     // The default memory_max changes with the members.
     admission_.set_queued_bytes_max(RequestMemory(config_));
-    return admission_.Add(std::move(asked), sender, loop_.now());
+    admission_.Add(std::move(asked), sender, loop_.now());
+    return CollectAdmissionRefusals();
   }
   if (IsStaleRead(command)) {
     if (absl::Status may = request_gate_.CheckStaleRead(); !may.ok())
@@ -126,8 +133,7 @@ void ClientBackend::AppendValuesOf(const Command& command,
 
 void ClientBackend::RefuseQueuedWrites(const absl::Status& why) {
   admission_.RefuseAll(why);
-  for (Reply& reply : admission_.TakeRefused())
-    refused_.push_back(std::move(reply));
+  CollectAdmissionRefusals();
 }
 
 void ClientBackend::RefuseQueuedWritesOf(const std::set<std::string>& users) {
@@ -184,7 +190,38 @@ void ClientBackend::Refuse(ClientId client, RequestId request,
   reply.client = client;
   reply.request = request;
   reply.status = std::move(why);
+  // They would only delay the client's replies.
+  if (pipelined_.NoteDecided(reply))
+    admission_.RefuseWritesAfter({client, request}, FollowsRefusedCommand());
   refused_.push_back(std::move(reply));
+}
+
+void ClientBackend::CollectAdmissionRefusals() {
+  // A refusal may cause others.
+  for (std::vector<Reply> replies = admission_.TakeRefused(); !replies.empty();
+       replies = admission_.TakeRefused()) {
+    for (Reply& reply : replies)
+      Refuse(reply.client, reply.request, std::move(reply.status));
+  }
+}
+
+void ClientBackend::PassToReplica(std::vector<Request> requests) {
+  const std::deque<Reply>& replies = local_.driver().replies();
+  size_t noted = 0;
+  for (Request& request : requests) {
+    // The replica refuses writes too.
+    while (noted < replies.size()) pipelined_.NoteDecided(replies[noted++]);
+    if (IsWrite(request.command) &&
+        pipelined_.FollowsRefusal(request.client, request.request)) {
+      Refuse(request.client, request.request, FollowsRefusedCommand());
+    } else {
+      local_.driver().Handle(std::move(request));
+    }
+  }
+}
+
+void ClientBackend::PauseApplying(bool is_paused) {
+  local_.driver().Handle(HoldStore{is_paused});
 }
 
 bool ClientBackend::HasWritesUnderWay() const {
@@ -221,8 +258,7 @@ void ClientBackend::AdmitWrites() {
       write_gate_.Add(std::move(write), now);
     }
   }
-  for (Reply& reply : admission_.TakeRefused())
-    refused_.push_back(std::move(reply));
+  CollectAdmissionRefusals();
 }
 
 void ClientBackend::PassWrites() {
@@ -237,9 +273,7 @@ void ClientBackend::PassWrites() {
   for (Request& request : write_gate_.Open(now, HasWritesUnderWay())) {
     peers_.quorum().Add(std::move(request), now);
   }
-  for (Request& request : peers_.quorum().TakePassing()) {
-    local_.driver().Handle(std::move(request));
-  }
+  PassToReplica(peers_.quorum().TakePassing());
   for (const Request& request : peers_.quorum().TakeRefused(now)) {
     if (IsWrite(request.command)) ++stats_.writes_dropped;
     // The usual refusal of a read advises a stale one.

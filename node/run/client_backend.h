@@ -5,7 +5,8 @@
 //   write ─► RequestGate ─► flow::Admission ─► AuthBarrier ─► WriteGate ─► QuorumGate ─► Driver
 //
 // Invariant: a request that it refuses has had no effect, and its reply is never
-// given from within Execute or Submit.
+// given from within Execute or Submit. After a transient refusal of a Redis client's write, the
+// replica gets none of the later writes that the client had started.
 
 #ifndef DISTDB_NODE_RUN_CLIENT_BACKEND_H_
 #define DISTDB_NODE_RUN_CLIENT_BACKEND_H_
@@ -30,6 +31,7 @@
 #include "core/types.h"
 #include "net/event_loop.h"
 #include "node/api/backend.h"
+#include "node/api/pipelined_writes.h"
 #include "node/config/config.h"
 #include "node/run/auth_barrier.h"
 #include "node/run/backups.h"
@@ -72,6 +74,7 @@ class ClientBackend final : public Backend {
   Time NextDeadline() const;
   void NoteAnswered(const Reply& reply) {
     admission_.NoteAnswered(reply, loop_.now());
+    pipelined_.NoteAnswered(reply);
   }
   void NoteApplied(const Delivery& delivery) {
     admission_.NoteApplied(delivery);
@@ -95,6 +98,10 @@ class ClientBackend final : public Backend {
     admission_.Abandon(client.value(), loop_.now() - waited);
   }
   bool IsBacklogged() const override { return admission_.IsHalfFull(); }
+  void PauseApplying(bool is_paused) override;
+  uint64_t StateTransfers() const override {
+    return local_.driver().snapshots_installed();
+  }
   const ReplicaStatus& replica() const override { return status_; }
   uint64_t MemoryMax() const override { return config_.memory_max(); }
   Duration ClockCorrection() const override;
@@ -143,6 +150,7 @@ class ClientBackend final : public Backend {
   NodeView StatusView(bool shows_keys) const;
   bool HasWritesUnderWay() const;
   void AdmitWrites();
+  void PassToReplica(std::vector<Request> requests);
   // Whether the read needs the confirmation of other nodes.
   bool NeedsPeers(const Command& read) const;
   // Whether every member has connected, with a release that keeps MVCC history.
@@ -152,6 +160,7 @@ class ClientBackend final : public Backend {
   void PassHeld(Request write, const absl::Status& read);
   void RefuseHeld(const Request& write, const absl::Status& why);
   void Refuse(ClientId client, RequestId request, absl::Status why);
+  void CollectAdmissionRefusals();
 
   const NodeConfig& config_;
   const EventLoop& loop_;
@@ -166,6 +175,7 @@ class ClientBackend final : public Backend {
   const LiveStatus status_;
   flow::Admission admission_;
   WriteGate write_gate_;
+  PipelinedWrites pipelined_;
   std::vector<Reply> refused_;
   AuthBarrier auth_{std::bind_front(&ClientBackend::PassHeld, this)};
 };

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "core/apply/authorize.h"
 #include "node/run/component_test_util.h"
 
@@ -46,6 +47,35 @@ TEST_F(ClientBackendTest, ARevocationRefusesOnlyTheQueuedWritesOfItsUsers) {
   expect_refusal({ann, bob}, ClientId(2));
   expect_refusal({ann}, ClientId(4));
   EXPECT_EQ(backend_.admission().queued_writes(), 1u);
+}
+
+TEST_F(ClientBackendTest, ARefusedWriteTakesTheLaterOnesOfItsConnectionAlong) {
+  Load();
+  const auto put = [this](uint64_t client, uint64_t request) {
+    backend_.Execute(
+        ClientId(client), RequestId(request),
+        Write{{Mutation{MutationKind::kPut, absl::StrCat(client, "/", request),
+                        std::string(100'000, 'v')}}},
+        /*user=*/nullptr);
+  };
+  // The first is admitted at once, and the others queue.
+  for (uint64_t request = 1; request <= 3; ++request) put(2, request);
+  put(3, 4);
+  backend_.Cancel(ClientId(2), RequestId(2));
+  backend_.PassWrites();
+  put(2, 4);
+  std::vector<uint64_t> refused;
+  for (const Reply& reply : backend_.TakeRefused()) {
+    EXPECT_EQ(reply.client, ClientId(2));
+    refused.push_back(reply.request.value());
+    backend_.NoteAnswered(reply);
+  }
+  ASSERT_EQ(refused, (std::vector<uint64_t>{2, 3, 4}));
+  while (backend_.replica().KeyCount() < 2) Turn();
+  // The front end has seen the refusal, and decides when the connection may write again.
+  put(2, 5);
+  ASSERT_TRUE(backend_.TakeRefused().empty());
+  while (backend_.replica().KeyCount() < 3) Turn();
 }
 
 TEST_F(ClientBackendTest, RefusesQueuedWritesBeforeItsDrainEnds) {

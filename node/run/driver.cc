@@ -207,6 +207,7 @@ void Driver::CarryOut() {
   Release();
   for (Reply& reply : effects_.replies) replies_.push_back(std::move(reply));
   for (const Token token : effects_.load) loads_.push_back({token});
+  if (effects_.restored.has_value()) ++snapshots_installed_;
   if (effects_.restored.has_value() || !effects_.skipped.empty()) {
     host_->OnRestored();
   }

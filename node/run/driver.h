@@ -175,6 +175,9 @@ class Driver {
   // Whether the mode orders all writes in one log.
   bool HasLogOrder() const;
   const DriverStats& stats() const { return stats_; }
+  uint64_t snapshots_installed() const { return snapshots_installed_; }
+  // Those that the host gets at the end of this turn.
+  const std::deque<Reply>& replies() const { return replies_; }
   size_t writes_pending() const { return writes_.size(); }
   // When the sync under way began; kNever: there is none.
   Time syncing_since() const { return syncing_ ? sync_began_ : kNever; }
@@ -260,6 +263,7 @@ class Driver {
   bool has_snapshot_pending_ = false;
   HeldBack<Envelope> held_;
   std::deque<Reply> replies_;
+  uint64_t snapshots_installed_ = 0;
   std::deque<Load> loads_;
   Cache cleaned_values_ = Cache::kUnknown;
   // Since when the writes are waited for that the replica has.

@@ -111,7 +111,8 @@ TaskPtr ParseDbSize(CommandArguments& /*arguments*/,
                     const CommandContext& context) {
   Backend* const backend = context.backend;
   return MakeStoreLookup(
-      {.freshness = ReadNeeds::Freshness::kLocal,
+      {.freshness = context.transacts ? ReadNeeds::Freshness::kLinearizable
+                                      : ReadNeeds::Freshness::kLocal,
        .allowed = {.no_grant = true}},
       [backend](const StoreView&, std::string& reply) {
         AppendInteger(static_cast<int64_t>(backend->replica().KeyCount()),

@@ -15,6 +15,7 @@
 
 namespace distdb {
 
+class ApplyPauser;
 class ClientList;
 class CommandStats;
 class ReadGate;
@@ -29,6 +30,7 @@ struct User;
 struct CommandContext {
   Backend* backend = nullptr;
   ReadGate* gate = nullptr;
+  ApplyPauser* pauser = nullptr;
   ScanCursors* cursors = nullptr;
   // Null or empty: whoever connects may do everything.
   const Users* users = nullptr;

@@ -50,6 +50,9 @@ class RandomKey : public Task {
  public:
   RandomKey() : Task(Access::kReadAlone) {}
 
+  // Its answer is a key that one of its requests has found, so writes need not wait.
+  ReadSpan Span() const override { return ReadSpan::kBarrier; }
+
   void Start(std::vector<PartRequest>& requests) override {
     requests.push_back(
         {0, List{.prefix = "", .start = "", .limit = 1, .keys_only = true}});

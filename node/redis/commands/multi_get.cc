@@ -74,7 +74,10 @@ void MultiGet::VisitKeys(
 
 void MultiGet::Start(std::vector<PartRequest>& requests) {
   while (in_flight_ < in_flight_max_ && next_ < keys_.size()) {
-    Request(requests);
+    const auto part = static_cast<uint32_t>(next_++);
+    ++in_flight_;
+    requests.push_back(
+        {part, Get{.key = std::move(keys_[part]), .keys_only = keys_only_}});
   }
 }
 
@@ -88,21 +91,14 @@ void MultiGet::HandleReply(uint32_t part, Reply from,
   --in_flight_;
   if (error_.ok()) error_ = from.status;
   if (error_.ok()) Take(part, from);
-  if (error_.ok() && next_ < keys_.size()) return Request(requests);
   if (in_flight_ > 0) return;
+  if (error_.ok() && next_ < keys_.size()) return Start(requests);
   if (error_.ok()) {
     Render();
   } else {
     AppendStatus(error_, reply());
   }
   Finish();
-}
-
-void MultiGet::Request(std::vector<PartRequest>& requests) {
-  const auto part = static_cast<uint32_t>(next_++);
-  ++in_flight_;
-  requests.push_back(
-      {part, Get{.key = std::move(keys_[part]), .keys_only = keys_only_}});
 }
 
 TaskPtr MakeMultiGet(std::vector<std::string> keys) {

@@ -1,4 +1,4 @@
-// MultiGet: reads many keys, a bounded number at a time: MGET, EXISTS, WATCH.
+// MultiGet: reads many keys, in slices of kSliceKeys: MGET, EXISTS, WATCH.
 //
 // After an error it asks for no more, and is done when what is in flight has
 // come back.
@@ -31,6 +31,9 @@ class MultiGet : public Task {
   void VisitKeys(
       absl::FunctionRef<void(absl::string_view key)> visit) const override;
   void Start(std::vector<PartRequest>& requests) override;
+  ReadSpan Span() const override {
+    return size() > kSliceKeys ? ReadSpan::kSlices : ReadSpan::kBarrier;
+  }
   std::optional<size_t> AskAtOnce() override;
   void HandleReply(uint32_t part, Reply from,
                    std::vector<PartRequest>& requests) override;
@@ -44,15 +47,11 @@ class MultiGet : public Task {
   void Fail(absl::Status error) { error_ = std::move(error); }
 
  private:
-  static constexpr size_t kPartsInFlightMax = 64;
-
-  void Request(std::vector<PartRequest>& requests);
-
   std::vector<std::string> keys_;
   const bool keys_only_;
   size_t next_ = 0;
   size_t in_flight_ = 0;
-  size_t in_flight_max_ = kPartsInFlightMax;
+  size_t in_flight_max_ = kSliceKeys;
   absl::Status error_;
 };
 

@@ -24,8 +24,6 @@
 namespace distdb {
 namespace {
 
-// Keys of one page of KEYS.
-constexpr uint32_t kKeysPage = 256;
 // As many values of the largest size fit on one page of List.
 constexpr size_t kValuesOfPage = kListBytesMax / kValueBytesMax + 1;
 
@@ -192,6 +190,8 @@ class KeysTask : public Task {
   explicit KeysTask(std::string pattern)
       : Task(Access::kReadAlone), pattern_(std::move(pattern)) {}
 
+  ReadSpan Span() const override { return ReadSpan::kSlices; }
+
   void Start(std::vector<PartRequest>& requests) override {
     RequestPage("", requests);
   }
@@ -223,7 +223,7 @@ class KeysTask : public Task {
   void RequestPage(std::string start, std::vector<PartRequest>& requests) {
     requests.push_back({0, List{.prefix = GlobPrefix(pattern_),
                                 .start = std::move(start),
-                                .limit = kKeysPage,
+                                .limit = kSliceKeys,
                                 .keys_only = true}});
   }
 

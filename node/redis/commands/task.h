@@ -31,6 +31,7 @@
 
 namespace distdb {
 
+class PauseTicket;
 class ScriptJob;
 
 // The part of a task that reads the store itself, through the ReadGate.
@@ -39,6 +40,35 @@ class StoreReader {
   virtual ~StoreReader() = default;
   virtual ReadNeeds Needs() const { return {}; }
   virtual void Read(const StoreView& view) = 0;
+  // With one, it reads nothing, and is answered once applying has paused (apply_pauser.h).
+  virtual PauseTicket* Ticket() { return nullptr; }
+
+  // Its command passes one barrier for all parts. Returns whether this part needs that.
+  bool SkipBarrier() {
+    skips_barrier_ = Needs().freshness == ReadNeeds::Freshness::kLinearizable;
+    return skips_barrier_;
+  }
+  ReadNeeds RemainingNeeds() const {
+    ReadNeeds needs = Needs();
+    if (skips_barrier_) needs.freshness = ReadNeeds::Freshness::kLocal;
+    return needs;
+  }
+
+ private:
+  bool skips_barrier_ = false;
+};
+
+// The part of a request that only waits, and whose reply says nothing of a key.
+inline constexpr uint32_t kBarrierPart = (1U << 21) - 1;
+
+// The keys that a long read takes in one event-loop iteration.
+inline constexpr uint32_t kSliceKeys = 1024;
+
+// What a read takes to be atomic in a mode with a log (atomic_read.h).
+enum class ReadSpan : uint8_t {
+  kNone,     // Nothing: it has one request, or promises no atomicity.
+  kBarrier,  // Its requests share one barrier.
+  kSlices,   // Also, the store must not change between its slices.
 };
 
 // A command for the replica. `part` comes back with its reply.
@@ -88,6 +118,7 @@ class Task {
   virtual std::shared_ptr<ScriptJob> Script() const { return nullptr; }
   // Whether the answer to a write may hold values, and so be large.
   virtual bool TellsValues() const { return false; }
+  virtual ReadSpan Span() const { return ReadSpan::kNone; }
   // For a transaction, all of whose reads look at one moment: from now on Start
   // asks for everything at once. How much that may be, in values of the largest
   // size; nothing for what cannot, as it goes on from page to page. Called
@@ -126,6 +157,13 @@ class Task {
 
  protected:
   void Finish() { done_ = true; }
+  // Finishes with the reply and the counts of a task that is done.
+  void TakeResultOf(Task& other) {
+    reply_ = std::move(other.reply_);
+    hits_ = other.hits_;
+    misses_ = other.misses_;
+    Finish();
+  }
   void CountRead(bool was_there) { ++(was_there ? hits_ : misses_); }
 
  private:

@@ -26,6 +26,9 @@ class Watch : public MultiGet {
         watched_(std::move(watched)),
         first_(first) {}
 
+  // EXEC finds any write that comes between two slices.
+  ReadSpan Span() const override { return ReadSpan::kBarrier; }
+
   // A key that is not there is looked at once more when it is expected: what came and
   // went before counts for nothing. This node knows already all that had been answered.
   void HandleReply(uint32_t part, Reply from,

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -52,7 +53,10 @@ Reply DoInSpace(Command command, ScriptSpace& space) {
   absl::StatusOr<std::vector<Result>> results = space.Do(operations);
   if (results.ok()) return ReplyFrom(command, *std::move(results));
   Reply refusal;
-  refusal.status = results.status();
+  // Earlier writes of the script are kept, so no client may take this for a reason to repeat it.
+  refusal.status = absl::IsResourceExhausted(results.status())
+                       ? absl::InvalidArgumentError(results.status().message())
+                       : results.status();
   return refusal;
 }
 

@@ -87,7 +87,7 @@ constexpr char kAboutNode[] =
 constexpr char kSubscriptions[] = "psubscribe subscribe";
 constexpr char kWatches[] = "Watch Watch/past";
 constexpr char kLocalReads[] =
-    "dbsize distdb.get/stale distdb.list/stale HashKV Range/stale Txn/stale";
+    "distdb.get/stale distdb.list/stale HashKV Range/stale Txn/stale";
 constexpr char kBackups[] = "distdb.backup Snapshot";
 constexpr char kAuthentication[] = "auth Authenticate";
 constexpr char kReconfiguration[] =
