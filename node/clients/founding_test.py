@@ -223,6 +223,20 @@ class FoundingTest(unittest.TestCase):
                     removed.setblocking(False)
                     self.assertRaises(BlockingIOError, removed.accept)
 
+    def test_a_removed_endpoint_vouches_for_no_backup(self):
+        with EndpointCluster('node/distdb', endpoints=2) as cluster:
+            cluster.init()
+            for node in range(1, 7):
+                cluster.start(node)
+            wait_for('a write', lambda: cluster.redis(5)('SET', 'k', 'v'))
+            backup = f'{cluster.folder}/backup'
+            cluster.output('backup', backup, *cluster.flags(5))
+            verify = ('verify', backup, '--node=5', f'--dir={cluster.data}')
+            cluster.output(*verify)
+            cluster.operate('members', 'remove', '5', '--yes')
+            self.assertIn('node 5 was removed', cluster.run(*verify).stderr)
+            cluster.output(*verify, f'--earlier={cluster.config(5)}')
+
 
 if __name__ == '__main__':
     unittest.main(warnings='ignore')

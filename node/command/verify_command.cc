@@ -33,13 +33,14 @@
 #include "node/command/exit.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/members/cluster_directory.h"
 #include "node/run/proof_file.h"
 
 ABSL_FLAG(absl::optional<uint32_t>, node, absl::nullopt,
           "The ID of the node that must have signed the backup.");
 ABSL_FLAG(std::string, earlier, "",
-          "Read the public key from a replaced machine's configuration, such "
-          "as cluster/node-5.textproto.old.");
+          "Read the public key from the configuration of a removed or replaced "
+          "machine, such as cluster/node-5.textproto.old.");
 
 namespace distdb {
 namespace {
@@ -147,6 +148,18 @@ int VerifyBackup(const std::string& path) {
     return Fail(
         kExitBadUsage,
         "--node is missing; name the endpoint that you trust, as in --node=5");
+  if (absl::GetFlag(FLAGS_earlier).empty()) {
+    const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
+    const absl::StatusOr<DirectoryNodes> nodes = NodesIn(dir);
+    if (!dir.empty() && !nodes.ok()) return Fail(kExitBadUsage, nodes.status());
+    if (nodes.ok() && nodes->removed.contains(id)) {
+      return Fail(kExitFailed,
+                  absl::StrCat("node ", id,
+                               " was removed, and can still sign any file; if "
+                               "you trust that machine, pass --earlier=",
+                               ConfigPath(dir, id)));
+    }
+  }
   KnownNode endpoint;
   if (const absl::Status status = endpoint.Load(id); !status.ok())
     return Fail(kExitBadUsage, status);

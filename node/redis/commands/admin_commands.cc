@@ -112,7 +112,7 @@ TaskPtr ParseDbSize(CommandArguments& /*arguments*/,
   Backend* const backend = context.backend;
   return MakeStoreLookup(
       {.freshness = context.transacts ? ReadNeeds::Freshness::kLinearizable
-                                      : ReadNeeds::Freshness::kLocal,
+                                      : ReadNeeds::Freshness::kSerializable,
        .allowed = {.no_grant = true}},
       [backend](const StoreView&, std::string& reply) {
         AppendInteger(static_cast<int64_t>(backend->replica().KeyCount()),
