@@ -96,7 +96,7 @@ void ClientBackend::Submit(Request asked, flow::Sender sender) {
     admission_.Add(std::move(asked), sender, loop_.now());
     return CollectAdmissionRefusals();
   }
-  if (IsStaleRead(command)) {
+  if (IsStaleRead(command) || !status_.HasLog()) {
     if (absl::Status may = request_gate_.CheckStaleRead(); !may.ok())
       return Refuse(client, request, std::move(may));
   }

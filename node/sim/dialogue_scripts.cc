@@ -287,7 +287,8 @@ etcd lease/revoke ID: @first => OK
 
 const char kInitScript[] = R"script(
 local init --dir=@u --mode=ordered --endpoints=1 --memory_max=64MiB --quota=1GiB --value_max=2MiB
-  --base_port=8001 --http_base_port=9001 --client_tls => Nodes 1 to 4 vote. ~ up to 1GiB.
+  --base_port=8001 --http_base_port=9001 --client_tls
+  => The mode is ordered: ~ Nodes 1 to 4 vote. ~ up to 1GiB.
   Warning: a memory_max of 64 MiB cannot hold ~ 1024 MiB~ --addr=127.0.0.1:8005
   --tls_ca=@u/for-app/ca.pem ~ --config=@u/node-1.textproto ~ --config=@u/node-5.textproto exit 0
 file @u/node-2.textproto => ~ node_id: 2 ~mode: ORDERED ~ value_bytes_max: 2097152
@@ -299,13 +300,15 @@ local certificate @u/node-1.textproto => ~-----BEGIN CERTIFICATE----- <ca> -----
 file @u/ca.pem => ~@ca~
 local key @u/new.pem => ~ed25519:<new>=~exit 0
 local key @u/new.pem => ed25519:@new= exit 0
-local init --dir=@u-h --mode=raft --hosts=10.1.1.1,10.1.1.2 => With 2 nodes, ~ --addr=10.1.1.1:7001
+local init --dir=@u-h --mode=raft --hosts=10.1.1.1,10.1.1.2
+  => The mode is raft: ~ With 2 nodes, ~ --addr=10.1.1.1:7001
   --tls_ca=@u-h/ca.pem --password_file=@u-h/password ~ ssh root@10.1.1.1 ~node-1.textproto
-  ~ ssh root@10.1.1.2 ~node-2.textproto~ exit 0
+  ~ ssh root@10.1.1.2 ~node-2.textproto~ found --dir=@u-h exit 0
 local init --dir=@u-f --nodes=1 --base_port=0
-  => The nodes open no HTTP port~ --discover=multicast exit 0
+  => The mode is ordered: ~ --mode chooses another. ~ --discover=multicast exit 0
 local init --dir=@u-k --kubernetes --mode=raft --namespace=db --name=kv --storage=20GiB
-  --storage_class=fast --image=i:1 --memory_max=1GiB => Clients use TLS at kv.db.svc, ~ exit 0
+  --storage_class=fast --image=i:1 --memory_max=1GiB
+  => The mode is raft: ~ Clients use TLS at kv.db.svc, ~ exit 0
 file @u-k/kubernetes.yaml => ~ name: "kv-peers" namespace: "db" ~ publishNotReadyAddresses: true
   ~{name: peer, port: 7101}~{name: etcd, port: 2379, targetPort: http}~ maxUnavailable: 1
   ~ kind: StatefulSet metadata: name: "kv-3" ~ serviceName: "kv-peers" ~ image: "i:1"
