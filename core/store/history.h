@@ -13,7 +13,7 @@
 //   a at r5, r6: "1"; at r7: "2"
 //
 // It is the same at all nodes: a function of the writes alone, but for what is yet to be
-// freed behind a compaction, forced(), and what no snapshot has: the times of changes, and HadExpiry.
+// freed behind a compaction, forced(), and what no snapshot has: times of changes and HadExpiry.
 //
 // The changes are packed (packed_changes.h), so readers get them by value.
 

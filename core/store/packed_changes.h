@@ -35,7 +35,7 @@ struct KeyVersionView {
                          const KeyVersionView&) = default;
 };
 
-// Whether a version of a key had a Redis expiry when it was replaced or deleted. No snapshot records
+// Whether a version of a key had a Redis expiry when it was replaced or deleted. No snapshot has
 // that, so it is unknown for the changes that a replica has loaded from one.
 enum class HadExpiry : uint8_t { kUnknown, kNo, kYes };
 

@@ -3,7 +3,7 @@
 //   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY|SIZE|QUOTAS [SKIPUNKNOWN]
 //   DISTDB.UNDO prefix unix_milliseconds 0 "" TIME
 //
-// Except with APPLY, from_revision 0 means the current one. SKIPUNKNOWN leaves out the versions that
+// Except with APPLY, from_revision 0 means the current one. SKIPUNKNOWN leaves out versions that
 // may have had a Redis expiry. Releases that know of no expiries refuse that word.
 // The reply is one array:
 //
