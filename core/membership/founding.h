@@ -17,7 +17,11 @@
 #ifndef DISTDB_CORE_MEMBERSHIP_FOUNDING_H_
 #define DISTDB_CORE_MEMBERSHIP_FOUNDING_H_
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <map>
+#include <vector>
 
 #include "core/check.h"
 #include "core/node_set.h"
@@ -56,10 +60,30 @@ class Founding {
   }
 
   // What a peer reports. One whose link is down has no data. `needed` is f + 1 of the `voters`.
-  void NotePeer(NodeId peer, bool has_data, NodeSet voters, int needed) {
+  // In the leaderless modes, `delivered` has its watermark for each origin.
+  void NotePeer(NodeId peer, bool has_data, NodeSet voters, int needed,
+                const std::vector<Seq>& delivered = {}) {
+    // Later reports would be a moving target under load.
+    if (has_data && !with_data_.Contains(peer)) targets_[peer] = delivered;
     with_data_ = has_data ? with_data_.With(peer) : with_data_.Without(peer);
     if (is_waiting() && (with_data_ & voters).size() >= needed)
       state_ = State::kRecovering;
+  }
+
+  // Whether f + 1 voters have reported more than `delivered`, and this node has not caught up with
+  // f + 1 others instead. A recovery whose source fails halfway is therefore not complete.
+  bool IsBehind(const std::vector<Seq>& delivered, NodeSet voters,
+                int needed) const {
+    NodeSet ahead;
+    for (const auto& [peer, target] : targets_) {
+      for (size_t i = 0; i < std::min(target.size(), delivered.size()); ++i) {
+        if (target[i] > delivered[i]) ahead.Insert(peer);
+      }
+    }
+    const NodeSet reached =
+        with_data_.Where([&](NodeId peer) { return !ahead.Contains(peer); });
+    return (ahead & voters).size() >= needed &&
+           (reached & voters).size() < needed;
   }
 
   void NoteHasData() {
@@ -78,6 +102,8 @@ class Founding {
   State state_;
   bool has_records_;
   NodeSet with_data_;
+  // What each peer had delivered when it last began to report data.
+  std::map<NodeId, std::vector<Seq>> targets_;
 };
 
 }  // namespace distdb::membership

@@ -52,6 +52,30 @@ TEST(FoundingTest, OnlyVotersThatHaveDataAtTheSameTimeCount) {
   EXPECT_EQ(empty.state(), FoundingState::kRecovering);
 }
 
+TEST(FoundingTest, ARecoveryIsIncompleteWhileItLacksWhatItsSourceReported) {
+  const NodeSet voters = NodeSet::FirstN(3);
+  Founding empty({});
+  empty.NotePeer(NodeId(1), /*has_data=*/true, voters, 1, {Seq(0), Seq(9)});
+  empty.NotePeer(NodeId(1), /*has_data=*/true, voters, 1, {Seq(0), Seq(20)});
+  EXPECT_FALSE(empty.IsBehind({Seq(0), Seq(9)}, voters, 1));
+  empty.NotePeer(NodeId(1), /*has_data=*/false, voters, 1);
+  EXPECT_TRUE(empty.IsBehind({Seq(5), Seq(8)}, voters, 1));
+  empty.NotePeer(NodeId(2), /*has_data=*/true, voters, 1, {Seq(0), Seq(8)});
+  EXPECT_FALSE(empty.IsBehind({Seq(5), Seq(8)}, voters, 1));
+}
+
+TEST(FoundingTest, AByzantineReportNeitherDelaysNorEndsARecovery) {
+  const NodeSet voters = NodeSet::FirstN(4);
+  for (const Seq lie : {Seq(0), Seq(1000)}) {
+    Founding empty({});
+    empty.NotePeer(NodeId(1), /*has_data=*/true, voters, 2, {lie});
+    empty.NotePeer(NodeId(2), /*has_data=*/true, voters, 2, {Seq(9)});
+    empty.NotePeer(NodeId(3), /*has_data=*/true, voters, 2, {Seq(9)});
+    EXPECT_TRUE(empty.IsBehind({Seq(8)}, voters, 2));
+    EXPECT_FALSE(empty.IsBehind({Seq(9)}, voters, 2));
+  }
+}
+
 TEST(FoundingTest, NoOrderOfLostDisksRunsEnoughEmptyVotersToFound) {
   std::mt19937 random(1);
   for (uint32_t n = 1; n <= 10; ++n) {

@@ -53,6 +53,7 @@ void Fill(const Ping& from, wire::Ping& to) {
   if (vitals.disk_is_on_reserve) to.set_disk_is_on_reserve(true);
   if (vitals.lacks_data) to.set_lacks_data(true);
   if (vitals.is_waiting) to.set_is_waiting(true);
+  for (const Seq seq : vitals.delivered) to.add_delivered(seq.value());
   if (vitals.data_bytes.has_value()) to.set_data_bytes(*vitals.data_bytes);
   for (const StateMark& state : vitals.states) {
     to.add_states(state.position);
@@ -67,6 +68,15 @@ std::vector<StateMark> ReadStates(const wire::Ping& from) {
     states.push_back({from.states(i), from.states(i + 1)});
   }
   return states;
+}
+
+std::vector<Seq> ReadDelivered(const wire::Ping& from) {
+  std::vector<Seq> delivered;
+  for (const uint64_t seq : from.delivered()) {
+    if (delivered.size() == kNodesMax) break;
+    delivered.emplace_back(seq);
+  }
+  return delivered;
 }
 
 Ping ReadPing(const wire::Ping& from) {
@@ -86,7 +96,8 @@ Ping ReadPing(const wire::Ping& from) {
                                        : std::nullopt,
                      .disk_is_on_reserve = from.disk_is_on_reserve(),
                      .lacks_data = from.lacks_data(),
-                     .is_waiting = from.is_waiting()}};
+                     .is_waiting = from.is_waiting(),
+                     .delivered = ReadDelivered(from)}};
 }
 
 void Fill(const Handshake& from, wire::Handshake& to) {

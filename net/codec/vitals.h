@@ -40,6 +40,8 @@ struct Vitals {
   bool lacks_data = false;
   // Its replica does not run yet (core/membership/founding.h).
   bool is_waiting = false;
+  // In bracha and broadcast: its watermark for each origin.
+  std::vector<Seq> delivered;
 
   friend bool operator==(const Vitals&, const Vitals&) = default;
 };

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
+#include <iterator>
 #include <map>
 #include <string>
 #include <utility>
@@ -29,6 +30,7 @@
 #include "node/command/exit.h"
 #include "node/command/look.h"
 #include "node/command/sign_in.h"
+#include "node/config/cluster_files.h"
 #include "node/config/key_file.h"
 #include "node/members/cluster_directory.h"
 #include "node/status/status_text.h"
@@ -130,7 +132,16 @@ absl::Status CheckAllAnswered(const Founders& founders) {
       ", or pass --yes if you are sure that the others have no data"));
 }
 
-std::string FoundedPath(const std::string& dir) { return dir + "/founded"; }
+// Those of a local `init` that are still in its directory. All are, if the nodes run from copies.
+std::vector<std::string> UnusedMarkers(const std::string& dir, int voters) {
+  std::vector<std::string> paths;
+  for (int id = 1; id <= voters; ++id) {
+    std::string path =
+        FoundingMarkerBeside(KeyPath(dir, static_cast<uint32_t>(id)));
+    if (access(path.c_str(), F_OK) == 0) paths.push_back(std::move(path));
+  }
+  return paths;
+}
 
 absl::Status CheckIsNew(const std::string& dir, const Founders& founders) {
   if (!founders.Founded().empty()) {
@@ -142,6 +153,9 @@ absl::Status CheckIsNew(const std::string& dir, const Founders& founders) {
   }
   for (const std::string& path : {FoundedPath(dir), ConfirmedMembersIn(dir)}) {
     if (dir.empty() || access(path.c_str(), F_OK) != 0) continue;
+    if (path == FoundedPath(dir) &&
+        std::ssize(UnusedMarkers(dir, founders.voters)) == founders.voters)
+      continue;
     return absl::FailedPreconditionError(absl::StrCat(
         path, " shows that this cluster was founded before", kRestoreInstead));
   }
@@ -166,9 +180,9 @@ absl::Status Found(const DatabaseClient::Access& access,
     const absl::Status status =
         client.ok() ? client->Members({"FOUND"}).status() : client.status();
     if (status.ok()) continue;
-    return absl::UnavailableError(absl::StrCat("node ", node.value() + 1, ": ",
-                                               status.message(),
-                                               "; repeat the command"));
+    return absl::UnavailableError(
+        absl::StrCat("node ", node.value() + 1, ": ", status.message(),
+                     client.ok() ? "" : "; repeat the command"));
   }
   const Founders after = AwaitFounders(access, [&](const Founders& now) {
     return (now.In(kHasData) & before.answered) == before.answered ||
@@ -184,10 +198,12 @@ absl::Status Found(const DatabaseClient::Access& access,
                  : "The cluster was founded before; nothing has changed.\n",
              stderr);
   if (dir.empty()) return absl::OkStatus();
-  const absl::Status noted = WriteOpenFile(
-      FoundedPath(dir),
-      "This cluster is founded, so `distdb found` refuses to do that again.\n");
-  if (!noted.ok() && !absl::IsAlreadyExists(noted)) Warn(noted.message());
+  if (const absl::Status noted = WriteFounded(dir); !noted.ok())
+    Warn(noted.message());
+  // Nodes that did not wait may run from this directory, and delete their own markers.
+  if (before.In(kWaiting).empty()) return absl::OkStatus();
+  for (const std::string& path : UnusedMarkers(dir, before.voters))
+    unlink(path.c_str());
   return absl::OkStatus();
 }
 

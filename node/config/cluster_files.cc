@@ -251,6 +251,15 @@ absl::Status WriteFoundingMarker(const std::string& path) {
       "would start an empty store.\n");
 }
 
+std::string FoundedPath(const std::string& dir) { return dir + "/founded"; }
+
+absl::Status WriteFounded(const std::string& dir) {
+  const absl::Status status = WriteOpenFile(
+      FoundedPath(dir),
+      "This file keeps `distdb found` from founding this cluster twice.\n");
+  return absl::IsAlreadyExists(status) ? absl::OkStatus() : status;
+}
+
 absl::StatusOr<std::string> MakeTemporaryDir(const std::string& prefix) {
   const char* const root = std::getenv("TMPDIR");
   std::string dir =
@@ -299,6 +308,10 @@ absl::Status WriteClusterFiles(const ClusterPlan& plan,
     status = WriteFoundingMarker(FoundingMarkerBeside(key));
     if (status.ok()) written.push_back(FoundingMarkerBeside(key));
   }
+  if (status.ok() && plan.has_founding_markers) {
+    status = WriteFounded(dir);
+    if (status.ok()) written.push_back(FoundedPath(dir));
+  }
   if (status.ok() && plan.admin.has_value()) {
     status = WriteKeyFile(AdminKeyPath(dir), *plan.admin);
   }
@@ -311,6 +324,7 @@ void RemoveClusterFiles(const ClusterPlan& plan, const std::string& dir) {
     RemoveFiles({ConfigPath(dir, id), KeyPath(dir, id),
                  FoundingMarkerBeside(KeyPath(dir, id))});
   }
+  if (plan.has_founding_markers) RemoveFiles({FoundedPath(dir)});
   if (plan.admin.has_value()) RemoveFiles({AdminKeyPath(dir)});
 }
 

@@ -105,8 +105,13 @@ std::string KeyPath(const std::string& dir, uint32_t id);
 
 // The file that permits an empty node to found its cluster (node/run/founding_markers.h).
 inline constexpr char kFoundingMarker[] = "founding";
+// The file in a data directory whose log is incomplete.
+inline constexpr char kRecoveringMarker[] = "recovering";
 std::string FoundingMarkerBeside(const std::string& key_path);
 absl::Status WriteFoundingMarker(const std::string& path);
+// The file in a cluster directory that makes `distdb found` refuse. It may exist already.
+std::string FoundedPath(const std::string& dir);
+absl::Status WriteFounded(const std::string& dir);
 
 // A new directory in TMPDIR, whose name begins with `prefix`.
 absl::StatusOr<std::string> MakeTemporaryDir(const std::string& prefix);

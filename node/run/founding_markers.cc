@@ -32,7 +32,7 @@ FoundingMarkers::FoundingMarkers(const NodeConfig& config)
     : beside_key_(
           config.has_key_file() ? FoundingMarkerBeside(config.key_file()) : ""),
       in_data_dir_(InDataDir(config, kFoundingMarker)),
-      recovering_(InDataDir(config, "recovering")) {}
+      recovering_(InDataDir(config, kRecoveringMarker)) {}
 
 std::vector<std::string> FoundingMarkers::Permissions() const {
   std::vector<std::string> paths = {beside_key_, in_data_dir_};

@@ -4,7 +4,7 @@
 //   founding      The permission to found the cluster. A local `init` leaves it beside the key, and
 //                 `distdb found` in the data directory. It is deleted before the node's first record
 //                 counts as durable. One that the node cannot delete permits nothing.
-//   recovering    In the data directory, from a start without data until the node has recovered.
+//   recovering    In the data directory, from the start of a recovery until its end.
 //
 // Every change is durable when its call returns.
 

@@ -47,7 +47,7 @@ bool HasNoFrame(const std::string& segment) {
 
 // What a start has to read. A node that has only waited for its data has an empty segment, which
 // does not bind it to the members of that start.
-uint64_t LogFilesBytes(const Directory& directory, bool was_recovering) {
+uint64_t LogFilesBytes(const Directory& directory, bool may_found) {
   uint64_t bytes = 0;
   const absl::StatusOr<std::vector<std::string>> names = directory.List();
   if (!names.ok()) return 0;
@@ -56,10 +56,27 @@ uint64_t LogFilesBytes(const Directory& directory, bool was_recovering) {
     const std::string path = directory.path() + "/" + name;
     const uint64_t size = std::filesystem::file_size(path, error);
     if (absl::StartsWith(name, "log-") && !error &&
-        !(was_recovering && HasNoFrame(path)))
+        (may_found || !HasNoFrame(path)))
       bytes += size;
   }
   return bytes;
+}
+
+// f + 1, where f counts Byzantine nodes.
+int WeakQuorumOf(const Replica& replica) {
+  return RowOf(replica.config().mode).Liars(replica.Voters().size()) + 1;
+}
+
+// For Vitals::delivered.
+std::vector<Seq> DeliveredBy(const Replica& replica) {
+  std::vector<Seq> delivered;
+  if ((RowOf(replica.config().mode).commands & kMayTransact) != 0)
+    return delivered;
+  for (const NodeId origin : replica.Members()) {
+    delivered.resize(origin.value() + 1);
+    delivered.back() = replica.Watermark(origin);
+  }
+  return delivered;
 }
 
 }  // namespace
@@ -69,7 +86,7 @@ absl::Status LocalReplica::Lock() {
       LockDirectory(config_.data_dir(), &progress_.reads);
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
-  progress_.bytes = LogFilesBytes(*directory_, markers_.IsRecovering());
+  progress_.bytes = LogFilesBytes(*directory_, markers_.HasPermission());
   if (config_.mode() == ORDERED) progress_.passes = 3;
   return absl::OkStatus();
 }
@@ -164,7 +181,16 @@ absl::Status LocalReplica::OpenFounding(bool has_records) {
   if (founding_->is_waiting()) driver_->Suspend();
   absl::Status status =
       has_records ? markers_.RemovePermission() : absl::OkStatus();
-  status.Update(markers_.SetRecovering(founding_->may_have_lost_data()));
+  if (!founding_->is_waiting())
+    status.Update(markers_.SetRecovering(founding_->may_have_lost_data()));
+  return status;
+}
+
+absl::Status LocalReplica::Resume() {
+  DISTDB_CHECK(!founding().is_waiting(), "a waiting replica does not run");
+  // Not earlier: a node that has only waited still accepts its old log, if that is put back.
+  absl::Status status = markers_.SetRecovering(founding().may_have_lost_data());
+  if (status.ok()) driver().Resume();
   return status;
 }
 
@@ -188,14 +214,12 @@ absl::Status LocalReplica::NoteRecovery() {
       driver().is_suspended() || replica().recall().IsUnderWay() ||
       !HasItsData(replica()))
     return absl::OkStatus();
+  if (founding().may_have_lost_data() &&
+      founding().IsBehind(DeliveredBy(replica()), replica().Voters(),
+                          WeakQuorumOf(replica())))
+    return absl::OkStatus();
   founding_->NoteHasData();
   return markers_.SetRecovering(false);
-}
-
-void LocalReplica::NotePeerData(NodeId peer, bool has_data) {
-  const NodeSet voters = replica().Voters();
-  founding_->NotePeer(peer, has_data, voters,
-                      RowOf(replica().config().mode).Liars(voters.size()) + 1);
 }
 
 absl::Status LocalReplica::BeginRecording() {
@@ -285,12 +309,14 @@ void LocalReplica::Hear(NodeId peer, const std::string& key,
                         const Vitals& vitals) {
   memory().Hear(peer, key, vitals);
   reclaimer().Hear(loop_.now(), peer, vitals);
-  NotePeerData(peer, !vitals.lacks_data);
+  founding_->NotePeer(peer, !vitals.lacks_data, replica().Voters(),
+                      WeakQuorumOf(replica()), vitals.delivered);
 }
 
 void LocalReplica::Forget(NodeId peer) {
   memory().Forget(peer);
-  NotePeerData(peer, /*has_data=*/false);
+  founding_->NotePeer(peer, /*has_data=*/false, replica().Voters(),
+                      WeakQuorumOf(replica()));
 }
 
 Vitals LocalReplica::OwnVitals() const {
@@ -307,7 +333,8 @@ Vitals LocalReplica::OwnVitals() const {
       .data_bytes = reclaimer().IntactDataBytes(),
       .disk_is_on_reserve = driver().log().is_on_reserve(),
       .lacks_data = founding().state() != membership::Founding::State::kHasData,
-      .is_waiting = driver().is_suspended()};
+      .is_waiting = driver().is_suspended(),
+      .delivered = DeliveredBy(replica())};
 }
 
 }  // namespace distdb

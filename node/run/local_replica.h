@@ -94,10 +94,12 @@ class LocalReplica {
   // It also requires keys.
   const KeySigner& signer() const { return Loaded(signer_); }
 
-  // The driver is suspended if the node starts in kWaiting. Its caller resumes it.
+  // The driver is suspended if the node starts in kWaiting.
   const membership::Founding& founding() const { return Loaded(founding_); }
   // The operator's permission. Does nothing unless the node is waiting.
   absl::Status Found();
+  // Lets the driver run, once the node no longer waits.
+  absl::Status Resume();
   // After each FinishTurn of the driver. An error means that the process must exit.
   absl::Status NoteRecovery();
 
@@ -129,7 +131,6 @@ class LocalReplica {
 
  private:
   absl::Status OpenFounding(bool has_records);
-  void NotePeerData(NodeId peer, bool has_data);
   // Logs each of the Hazards when it begins, and again every ten minutes.
   void LogHazards();
 

@@ -330,7 +330,8 @@ absl::Status Node::Run() {
     // What is due now is found by one comparison; kNever must not overflow.
     const Time now = EventLoop::ReadClock();
     loop_->RunOnce(deadline <= now ? 0 : deadline - now);
-    MaybeResumeReplica();
+    status = MaybeResumeReplica();
+    if (!status.ok()) break;
     if (EventLoop::ReadClock() >= members_.tracker().relink_at())
       members_.Relink();
     if (signals_->TakeReload()) Reload();
@@ -469,19 +470,21 @@ void Node::TellLeader() {
                  {{"peer", leader}, {"term", now->term}});
 }
 
-void Node::MaybeResumeReplica() {
-  if (!local_.driver().is_suspended() || local_.founding().is_waiting()) return;
+absl::Status Node::MaybeResumeReplica() {
+  if (!local_.driver().is_suspended() || local_.founding().is_waiting())
+    return absl::OkStatus();
+  if (absl::Status status = local_.Resume(); !status.ok()) return status;
   narrator_.Info(
       "founding",
       local_.founding().may_have_lost_data()
           ? "enough voters have the data, and this node fetches it"
           : "the operator has permitted this node to found the cluster");
-  local_.driver().Resume();
   if (members_.epochs() != nullptr) members_.epochs()->Start();
   members_.NotePeersChanged();
   for (const NodeId peer : peers_.Running())
     local_.driver().Handle(PeerUp{peer});
   peers_.links().TellVitals();
+  return absl::OkStatus();
 }
 
 void Node::NotePeerWaiting(NodeId peer, bool is_waiting) {
@@ -625,7 +628,7 @@ void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   if (members_.tracker().IsReplaced(peer)) return;
   local_.Hear(peer, members_.tracker().roster().at(peer).machine.key, vitals);
   NotePeerWaiting(peer, vitals.is_waiting);
-  MaybeResumeReplica();
+  MaybeResumeReplica().IgnoreError();  // Run tries again, and reports it.
   if (http_ != nullptr) http_->NotePeerUrl(peer, vitals.http_url);
   const WallTime clock =
       clock_watch_.Hear(peer, vitals.wall_now, EventLoop::ReadClock());

@@ -114,7 +114,7 @@ class Node : private PeerObserver, private DriverHost {
   // To the log, where others than users may read and write.
   void TellWhoMayEnter(bool has_users);
   // Once the node no longer waits (core/membership/founding.h).
-  void MaybeResumeReplica();
+  absl::Status MaybeResumeReplica();
   void NotePeerWaiting(NodeId peer, bool is_waiting);
   // Drops the event if that peer is waiting.
   void HandleFrom(NodeId peer, const Event& event);
