@@ -76,15 +76,17 @@ std::string WhyBehind(const NodeLine& own, const Survey& goal) {
 }
 
 std::string WhyCutOff(const Survey& survey, const ModeRow& mode) {
-  const NodeSet absent = survey.Where(
-      [](const NodeLine& line) { return !line.up || line.suspected; });
+  const NodeSet absent = survey.Where([&](const NodeLine& line) {
+    return !line.up || line.suspected ||
+           (line.lacks_data && !mode.IsBestEffort());
+  });
   const int nodes = static_cast<int>(survey.lines.size());
   if (absent.empty() || (!mode.IsBestEffort() &&
                          nodes - absent.size() >= mode.nodes_needed(nodes)))
     return "";
   return absl::StrCat("node ", survey.own.id, " cannot reach ",
                       membership::Names(absent),
-                      "; retry when they are connected");
+                      "; retry when they are connected and have their data");
 }
 
 }  // namespace

@@ -52,7 +52,7 @@ absl::StatusOr<BackupPage> Backups::NextPage(const Store& store,
                                              uint64_t session,
                                              BackupDetail detail,
                                              OnDamage on_damage) {
-  if (!HasItsData(local_.replica())) {
+  if (local_.founding().may_have_lost_data() || !HasItsData(local_.replica())) {
     return absl::UnavailableError(
         "this node is still catching up; use another node");
   }

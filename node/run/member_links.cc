@@ -325,11 +325,13 @@ absl::StatusOr<std::string> MemberLinks::HandleCommand(
   if (wants_lead && !local_.replica().replicator().Leads().has_value())
     return absl::UnimplementedError(
         "this mode has no leader; only modes raft and ordered do");
+  // A waiting node knows only the members of its files.
+  if (local_.driver().is_suspended() &&
+      !(words.empty() && tracker_->IsJoining()))
+    return absl::UnavailableError(kAwaitsFounding);
   if (epochs_ != nullptr) return HandleEpochCommand(words);
   if (!may_change_) return WhyMembersStay(config_);
   if (words.empty()) return MembersText(config_, View());
-  if (local_.driver().is_suspended())
-    return absl::UnavailableError(kAwaitsFounding);
   if (mode.survives_liars && absl::EqualsIgnoreCase(words[0], "signed")) {
     absl::StatusOr<ChangeMembers> change =
         ReadSignedMembers(words, local_.signer(), Epoch(config_.epoch()));

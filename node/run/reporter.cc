@@ -164,9 +164,10 @@ NodeView Reporter::View() const {
   view.leadership = LeadershipOf(replica);
   const Health health =
       HealthOf(replica, peers_.Running().With(view.self), now);
-  // Those are up, and of no help.
-  view.nodes_needed =
-      health.needed + (peers_.waiting() & health.members).size();
+  // Those that wait are up, but run only beside f + 1 voters that have the data.
+  view.nodes_needed = std::max(
+      health.needed, (peers_.waiting() & health.members).size() +
+                         RowOf(view.mode).Liars(health.members.size()) + 1);
   view.awaited = AwaitedForVoteRecovery(replica, health.up);
   view.secured = members_.keys() != nullptr;
   view.certificate_ends = certificate_ends_;

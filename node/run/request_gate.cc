@@ -31,10 +31,13 @@ absl::Status RequestGate::CheckAny() const {
 }
 
 absl::Status RequestGate::CheckStaleRead() const {
+  if (local_.is_loading()) return CheckAny();
+  if (local_.founding().is_waiting())
+    return absl::UnavailableError(kAwaitsFounding);
   if (local_.founding().may_have_lost_data()) {
     return absl::UnavailableError(
         "this node has started without data, and is still catching up; use "
-        "another node");
+        "another node, or restore a backup if too few nodes have the data");
   }
   if (tail_.users() == nullptr) return absl::OkStatus();
   return absl::UnavailableError(

@@ -39,9 +39,9 @@ class RequestGate {
   const std::optional<Time>& drains_since() const { return drains_since_; }
 
   absl::Status CheckAny() const;
-  // These require that CheckAny has passed. The first is for each read that no quorum confirms.
+  // For each read that no quorum confirms.
   absl::Status CheckStaleRead() const;
-  // The steps of a restore may use more memory.
+  // Requires that CheckAny has passed. The steps of a restore may use more memory.
   absl::Status CheckWrite(const Request& write, bool restores);
 
  private:

@@ -1,5 +1,7 @@
 #include "node/salvage/stopped_node.h"
 
+#include <unistd.h>
+
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -14,6 +16,7 @@
 #include "net/codec/sha256.h"
 #include "net/tls/key_signer.h"
 #include "net/tls/keys.h"
+#include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/roster.h"
 #include "node/log/directory.h"
@@ -138,6 +141,12 @@ absl::StatusOr<StoppedNode> ReadNode(const std::string& data_dir,
       if (const auto lost = log.ReadUnverified(gap))
         AddKeysOfRecord(*lost, node.findings.lost_keys);
     }
+  }
+  if (access(InDataDir(node.config, kRecoveringMarker).c_str(), F_OK) == 0) {
+    node.findings.missing.emplace_back(
+        "whatever this node had not fetched yet, since it was recovering");
+  } else if (log.records().empty() && log.gaps().empty()) {
+    node.findings.missing.emplace_back("all data, since this log is empty");
   }
   if (!log.has_mark())
     node.findings.missing.emplace_back("any records after the last segment");

@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -112,9 +113,13 @@ TaskPtr ParseDbSize(CommandArguments& /*arguments*/,
   Backend* const backend = context.backend;
   return MakeStoreLookup(
       {.freshness = context.transacts ? ReadNeeds::Freshness::kLinearizable
-                                      : ReadNeeds::Freshness::kSerializable,
+                                      : ReadNeeds::Freshness::kLocal,
        .allowed = {.no_grant = true}},
-      [backend](const StoreView&, std::string& reply) {
+      [backend, is_local = !context.transacts](const StoreView&,
+                                               std::string& reply) {
+        const absl::Status may =
+            is_local ? backend->CheckStaleRead() : absl::OkStatus();
+        if (!may.ok()) return AppendStatus(may, reply);
         AppendInteger(static_cast<int64_t>(backend->replica().KeyCount()),
                       reply);
       });
