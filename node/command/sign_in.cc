@@ -99,19 +99,23 @@ using AddressesByApplication = std::map<std::string, std::vector<std::string>>;
 
 // A removed machine may be compromised, so it must get no password and no request, even by --addr.
 absl::Status CheckNoneRemoved(const DirectoryNodes& nodes) {
+  std::map<std::string, uint32_t> removed;  // By client address.
+  const auto address_of = [](const NodeConfig& config) {
+    return FindMember(config, config.node_id()).client_address();
+  };
+  for (const NodeConfig& config : nodes.replaced)
+    removed[address_of(config)] = config.node_id();
+  for (const auto& [id, config] : nodes.removed)
+    removed[address_of(config)] = id;
+  for (const auto& [id, config] : nodes.current)
+    removed.erase(address_of(config));
   for (const std::string& text : absl::GetFlag(FLAGS_addr)) {
-    const auto is_there = [&](const auto& each) {
-      return FindMember(each.second, each.first).client_address() ==
-             absl::StripAsciiWhitespace(text);
-    };
-    const auto removed = absl::c_find_if(nodes.removed, is_there);
-    if (removed == nodes.removed.end() ||
-        absl::c_any_of(nodes.current, is_there))
-      continue;
-    return absl::InvalidArgumentError(
-        absl::StrCat("--addr: ", text, " is node ", removed->first,
-                     ", which members.current does not list as a member; name "
-                     "a member, or omit --addr"));
+    const auto node =
+        removed.find(std::string(absl::StripAsciiWhitespace(text)));
+    if (node == removed.end()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--addr: ", text, " was node ", node->second,
+        ", and has been removed or replaced; name a member, or omit --addr"));
   }
   return absl::OkStatus();
 }

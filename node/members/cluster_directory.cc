@@ -1,12 +1,15 @@
 #include "node/members/cluster_directory.h"
 
 #include <cstdint>
+#include <filesystem>
 #include <map>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/membership/roster.h"
 #include "core/node_set.h"
@@ -165,6 +168,14 @@ absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir) {
         listed->second.machine.key == FindMember(config, id).public_key();
     (is_member || !is_complete ? nodes.current : nodes.removed)[id] =
         std::move(config);
+  }
+  std::error_code error;
+  for (const auto& file : std::filesystem::directory_iterator(dir, error)) {
+    if (!absl::StrContains(file.path().filename().string(), ".textproto.old"))
+      continue;
+    absl::StatusOr<NodeConfig> config = LoadNodeConfig(file.path());
+    if (config.ok() && config->cluster_id() == any->cluster_id())
+      nodes.replaced.push_back(*std::move(config));
   }
   return nodes;
 }

@@ -14,6 +14,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -44,6 +45,8 @@ absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
 struct DirectoryNodes {
   std::map<uint32_t, NodeConfig> current;
   std::map<uint32_t, NodeConfig> removed;
+  // The ".old" files, of machines whose number another one has taken.
+  std::vector<NodeConfig> replaced;
 };
 absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir);
 
