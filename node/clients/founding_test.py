@@ -100,6 +100,7 @@ class FoundingTest(unittest.TestCase):
             self.assertEqual(cluster.status(node)['founding'], 'waiting')
             self.assertEqual(cluster.status(node)['steps'], 0)
             self.assertRaises(RedisError, cluster.redis(node), 'DISTDB.BACKUP', 0)
+            self.assertRaises(RedisError, cluster.redis(node), 'DISTDB.MEMBERS')
             self.assertIn('distdb found', cluster.last_words(node))
 
     def test_only_the_command_that_init_prints_last_founds_a_cluster_of_hosts(self):
@@ -143,7 +144,45 @@ class FoundingTest(unittest.TestCase):
                 self.assertIn('exists already, at node 4', cluster.found('--yes').stderr)
                 self.expect_waiting(cluster, 1, 2, 3)
                 self.assertEqual(cluster.redis(4)('DISTDB.GET', 'k', 'STALE'), 'v')
-                wait_for('advice', lambda: 'into a new cluster' in cluster.redis(4)('DISTDB.STATUS'))
+                wait_for('advice', lambda: 'into a new cluster'
+                         in cluster.redis(4)('DISTDB.STATUS'))
+                backup = ('backup', f'{cluster.folder}/backup', *cluster.flags(4))
+                self.assertEqual(cluster.run(*backup).returncode, 1)
+                cluster.output('backup', f'{cluster.folder}/stale', '--stale', *cluster.flags(4))
+
+    def test_a_node_that_has_only_waited_has_no_backup_and_takes_its_log_back(self):
+        for mode in VOTERS:
+            with self.subTest(mode), Machines(mode, voters=1) as cluster:
+                cluster.found_and_write()
+                cluster.kill(1)
+                kept = cluster.disk(1).rename(cluster.folder / 'kept')
+                cluster.start_and_link(1)
+                self.expect_waiting(cluster, 1)
+                cluster.kill(1)
+                salvage = cluster.run('backup', f'{cluster.folder}/backup',
+                                      f'--data_dir={cluster.disk(1)}',
+                                      f'--config={cluster.config(1)}')
+                self.assertEqual(salvage.returncode, 1)
+                self.assertIn('this log is empty', salvage.stderr)
+                shutil.copytree(kept, cluster.disk(1), dirs_exist_ok=True)
+                cluster.start(1)
+                cluster.await_data(1)
+
+    def test_a_recovery_whose_source_fails_halfway_serves_no_partial_store(self):
+        with Machines('broadcast') as cluster:
+            cluster.found_and_write()
+            for key in range(100):
+                cluster.redis(1)('SET', key, 'x' * 500_000)
+            cluster.kill(2)
+            shutil.rmtree(cluster.disk(2))
+            cluster.start(2)
+            wait_for('its recovery', lambda: cluster.status(2)['founding'] != 'waiting')
+            cluster.kill(1)
+            wait_for('the end of its questions', lambda: cluster.redis(2)('SET', 'k', 'v'))
+            with contextlib.suppress(RedisError):
+                self.assertEqual(cluster.redis(2)('DBSIZE'), 101)
+            cluster.start(1)
+            wait_for('all keys', lambda: cluster.redis(2)('DBSIZE') == 101)
 
     def test_a_node_that_cannot_be_readmitted_serves_no_local_read_even_after_a_restart(self):
         with Machines('raft') as cluster:
@@ -187,6 +226,8 @@ class FoundingTest(unittest.TestCase):
                 shutil.rmtree(cluster.disk(1))
                 cluster.start(1)
                 wait_for('a refusal', lambda: 'distdb found' in cluster.ask(1, 'get', 'k').stderr)
+                (cluster.data / 'node-1/founding').unlink()
+                self.assertIn('was founded before', cluster.found().stderr)
 
     def test_the_wiped_founder_of_a_grown_cluster_waits_for_the_members_file(self):
         for mode in ('ordered', 'raft'):
@@ -219,7 +260,7 @@ class FoundingTest(unittest.TestCase):
                         cluster.operate(*words)
                     named = cluster.run('status', f'--dir={cluster.data}', cluster.flags(1)[0])
                     self.assertEqual(named.returncode, 2)
-                    self.assertIn('is node 1, which members.current does not list', named.stderr)
+                    self.assertIn('was node 1, and has been removed', named.stderr)
                     removed.setblocking(False)
                     self.assertRaises(BlockingIOError, removed.accept)
 

@@ -354,14 +354,14 @@ TEST_F(ClusterTest, IsNotHealthyWhileTooManyHaveLostTheirData) {
   Program second({DistdbPath(), "serve", ConfigFlag(2)});
   Program third({DistdbPath(), "serve", ConfigFlag(3)});
   // Of four nodes two have to tell the same before one believes it.
-  EXPECT_TRUE(begins(client, "3 of 4 nodes up; 2 nodes lack data, and at most"))
+  EXPECT_TRUE(
+      begins(client, "3 of 4 nodes up; writes wait until 1 more node is up"))
       << client->Status().value_or("");
   EXPECT_THAT(client->Status().value_or(""), HasSubstr("\nhealthy: no\n"));
   EXPECT_THAT(client->Nodes().value_or(""), HasSubstr(" filling=yes"));
   absl::StatusOr<DatabaseClient> emptied = cluster_->Connect(2);
   ASSERT_TRUE(emptied.ok());
-  EXPECT_TRUE(
-      begins(emptied, "3 of 4 nodes up; 1 node lacks data, and at most"))
+  EXPECT_TRUE(begins(emptied, "this node has no data, and serves nothing yet"))
       << emptied->Status().value_or("");
   Program fourth({DistdbPath(), "serve", ConfigFlag(4)});
   EXPECT_TRUE(begins(client, "4 of 4 nodes up; 1 more may fail"))

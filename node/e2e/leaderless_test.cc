@@ -123,6 +123,11 @@ TEST(LeaderlessTest, ABackupAtAnEmptiedNodeNamesTheSurvivor) {
   for (const int id : {1, 2, 3}) cluster.Kill(id);
   for (const int id : {1, 2, 3}) {
     ASSERT_TRUE(cluster->LoseDisk(id).ok());
+    // As on a machine that is restored from an image of its first day.
+    ASSERT_TRUE(
+        WriteFoundingMarker(FoundingMarkerBeside(KeyPath(
+                                cluster->dir(), static_cast<uint32_t>(id))))
+            .ok());
     ASSERT_TRUE(cluster->Launch(id).ok());
   }
   ASSERT_TRUE(StatusComesToSay(cluster, 4, "nodes 1, 2 and 3 have lost data"));

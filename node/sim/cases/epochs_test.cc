@@ -68,7 +68,10 @@ TEST_F(EpochDisksTest, ASurvivorKeepsTheKeysOfAnEarlierEpoch) {
 TEST_F(EpochDisksTest, ASurvivorThatMissesAChangeKeepsItsOldLog) {
   for (int id = 2; id <= 5; ++id) LoseVolume(id);
   Kill(1);
-  for (int id = 2; id <= 5; ++id) Start(id);
+  for (int id = 2; id <= 5; ++id) {
+    PermitFounding(id);
+    Start(id);
+  }
   ASSERT_TRUE(Eventually([&] {
     return Run({"put", "name", "bob", Addr(2)}).exit.code == 0;
   }));

@@ -175,6 +175,11 @@ class MembersTest : public ::testing::Test {
     }
   }
 
+  // As on a machine that is restored from an image of its first day.
+  void PermitFounding(int id) {
+    WriteFile(Path(absl::StrCat("node-", id, "/founding")), "");
+  }
+
   std::string Addr(int id) const {
     return "--addr=" + ToString(EndpointOf(id));
   }

@@ -318,6 +318,7 @@ TEST_F(OrderedMembersTest, EachEarlierEntryFormatIsUpgraded) {
     std::filesystem::remove(Path("members.current"));
     for (int id = 1; id <= 4; ++id) {
       PutKeyInConfig(id, last, first);
+      PermitFounding(id);
       Start(id);
     }
     last = first;
