@@ -180,9 +180,9 @@ class FoundingTest(unittest.TestCase):
             cluster.kill(1)
             wait_for('the end of its questions', lambda: cluster.redis(2)('SET', 'k', 'v'))
             with contextlib.suppress(RedisError):
-                self.assertEqual(cluster.redis(2)('DBSIZE'), 101)
+                self.assertEqual(cluster.redis(2)('DBSIZE'), '101')
             cluster.start(1)
-            wait_for('all keys', lambda: cluster.redis(2)('DBSIZE') == 101)
+            wait_for('all keys', lambda: cluster.redis(2)('DBSIZE') == '101')
 
     def test_a_node_that_cannot_be_readmitted_serves_no_local_read_even_after_a_restart(self):
         with Machines('raft') as cluster:
@@ -258,9 +258,13 @@ class FoundingTest(unittest.TestCase):
                     for words in (['put', 'k', 'v'], ['get', 'k'], ['list'], ['nodes'], ['members'],
                                   ['found'], ['backup', f'{cluster.folder}/backup']):
                         cluster.operate(*words)
-                    named = cluster.run('status', f'--dir={cluster.data}', cluster.flags(1)[0])
-                    self.assertEqual(named.returncode, 2)
-                    self.assertIn('was node 1, and has been removed', named.stderr)
+                    status = ('status', f'--dir={cluster.data}', cluster.flags(1)[0])
+                    before = cluster.run(*status)
+                    # As when another machine takes its number.
+                    cluster.config(1).rename(f'{cluster.config(1)}.old')
+                    for named in (before, cluster.run(*status)):
+                        self.assertEqual(named.returncode, 2)
+                        self.assertIn('was node 1, and has been removed', named.stderr)
                     removed.setblocking(False)
                     self.assertRaises(BlockingIOError, removed.accept)
 

@@ -504,6 +504,7 @@ TEST_P(EtcdGrpcModesTest, AClusterOfTheFirstFormatIsUpgradedOnce) {
       if (file.path().filename().string().starts_with("log"))
         std::filesystem::remove(file);
     }
+    WriteFile(cluster_.NodeDir(id) + "/founding", "");
   }
   cluster_.StartAll();
   EXPECT_EQ(cluster_.Counter(cluster_.AwaitLeader(), "entry_format"), 1);

@@ -26,19 +26,29 @@ absl::Status RemoveMarker(const std::string& path) {
                          : absl::ErrnoToStatus(errno, "cannot delete " + path);
 }
 
+bool HasMarker(const std::string& path) {
+  return access(path.c_str(), F_OK) == 0;
+}
+
+absl::Status SetMarker(const std::string& path, bool exists) {
+  if (exists == HasMarker(path)) return absl::OkStatus();
+  // It is empty, and so fits on a disk without a free block.
+  return exists ? WriteOpenFile(path, "") : RemoveMarker(path);
+}
+
 }  // namespace
 
 FoundingMarkers::FoundingMarkers(const NodeConfig& config)
     : beside_key_(
           config.has_key_file() ? FoundingMarkerBeside(config.key_file()) : ""),
       in_data_dir_(InDataDir(config, kFoundingMarker)),
+      waiting_(InDataDir(config, "waiting")),
       recovering_(InDataDir(config, kRecoveringMarker)) {}
 
 std::vector<std::string> FoundingMarkers::Permissions() const {
   std::vector<std::string> paths = {beside_key_, in_data_dir_};
   std::erase_if(paths, [](const std::string& path) {
-    return access(path.c_str(), F_OK) != 0 ||
-           access(FolderOfMarker(path).c_str(), W_OK) != 0;
+    return !HasMarker(path) || access(FolderOfMarker(path).c_str(), W_OK) != 0;
   });
   return paths;
 }
@@ -54,15 +64,18 @@ absl::Status FoundingMarkers::RemovePermission() const {
   return status;
 }
 
-bool FoundingMarkers::IsRecovering() const {
-  return access(recovering_.c_str(), F_OK) == 0;
+bool FoundingMarkers::IsRecovering() const { return HasMarker(recovering_); }
+
+bool FoundingMarkers::MayHaveEmptyLog() const {
+  return HasMarker(waiting_) || IsRecovering();
 }
 
-absl::Status FoundingMarkers::SetRecovering(bool is_recovering) const {
-  if (is_recovering == IsRecovering()) return absl::OkStatus();
-  // It is empty, and so fits on a disk without a free block.
-  return is_recovering ? WriteOpenFile(recovering_, "")
-                       : RemoveMarker(recovering_);
+absl::Status FoundingMarkers::Record(membership::Founding::State state) const {
+  using enum membership::Founding::State;
+  // A node that has only waited still accepts its old log, if that is put back.
+  if (state == kWaiting) return SetMarker(waiting_, true);
+  const absl::Status status = SetMarker(recovering_, state == kRecovering);
+  return status.ok() ? SetMarker(waiting_, false) : status;
 }
 
 }  // namespace distdb

@@ -2,8 +2,9 @@
 // restarts. Only their existence matters.
 //
 //   founding      The permission to found the cluster. A local `init` leaves it beside the key, and
-//                 `distdb found` in the data directory. It is deleted before the node's first record
+//                 `distdb found` in the data directory. It is deleted before the first record
 //                 counts as durable. One that the node cannot delete permits nothing.
+//   waiting       In the data directory, while the node waits. Its log may then be only a header.
 //   recovering    In the data directory, from the start of a recovery until its end.
 //
 // Every change is durable when its call returns.
@@ -15,6 +16,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/membership/founding.h"
 #include "node/config/config.pb.h"
 
 namespace distdb {
@@ -29,13 +31,17 @@ class FoundingMarkers {
   absl::Status RemovePermission() const;
 
   bool IsRecovering() const;
-  absl::Status SetRecovering(bool is_recovering) const;
+  // If not, the log belongs to a node that has had its data, or the permission.
+  bool MayHaveEmptyLog() const;
+  // Call it before the replica runs in that state.
+  absl::Status Record(membership::Founding::State state) const;
 
  private:
   std::vector<std::string> Permissions() const;
 
   const std::string beside_key_;
   const std::string in_data_dir_;
+  const std::string waiting_;
   const std::string recovering_;
 };
 

@@ -47,7 +47,7 @@ bool HasNoFrame(const std::string& segment) {
 
 // What a start has to read. A node that has only waited for its data has an empty segment, which
 // does not bind it to the members of that start.
-uint64_t LogFilesBytes(const Directory& directory, bool may_found) {
+uint64_t LogFilesBytes(const Directory& directory, bool may_be_empty) {
   uint64_t bytes = 0;
   const absl::StatusOr<std::vector<std::string>> names = directory.List();
   if (!names.ok()) return 0;
@@ -56,7 +56,7 @@ uint64_t LogFilesBytes(const Directory& directory, bool may_found) {
     const std::string path = directory.path() + "/" + name;
     const uint64_t size = std::filesystem::file_size(path, error);
     if (absl::StartsWith(name, "log-") && !error &&
-        (may_found || !HasNoFrame(path)))
+        !(may_be_empty && HasNoFrame(path)))
       bytes += size;
   }
   return bytes;
@@ -86,7 +86,7 @@ absl::Status LocalReplica::Lock() {
       LockDirectory(config_.data_dir(), &progress_.reads);
   if (!directory.ok()) return directory.status();
   directory_ = *std::move(directory);
-  progress_.bytes = LogFilesBytes(*directory_, markers_.HasPermission());
+  progress_.bytes = LogFilesBytes(*directory_, markers_.MayHaveEmptyLog());
   if (config_.mode() == ORDERED) progress_.passes = 3;
   return absl::OkStatus();
 }
@@ -181,15 +181,13 @@ absl::Status LocalReplica::OpenFounding(bool has_records) {
   if (founding_->is_waiting()) driver_->Suspend();
   absl::Status status =
       has_records ? markers_.RemovePermission() : absl::OkStatus();
-  if (!founding_->is_waiting())
-    status.Update(markers_.SetRecovering(founding_->may_have_lost_data()));
+  status.Update(markers_.Record(founding_->state()));
   return status;
 }
 
 absl::Status LocalReplica::Resume() {
   DISTDB_CHECK(!founding().is_waiting(), "a waiting replica does not run");
-  // Not earlier: a node that has only waited still accepts its old log, if that is put back.
-  absl::Status status = markers_.SetRecovering(founding().may_have_lost_data());
+  absl::Status status = markers_.Record(founding().state());
   if (status.ok()) driver().Resume();
   return status;
 }
@@ -202,8 +200,7 @@ absl::Status LocalReplica::Found() {
         "this node knows that its cluster was founded before; if too few nodes "
         "still have the data, restore a backup into a new cluster");
   }
-  absl::Status status = markers_.SetRecovering(false);
-  if (status.ok()) status = markers_.AddPermission();
+  absl::Status status = markers_.AddPermission();
   if (status.ok()) founding_->Permit();
   return status;
 }
@@ -219,7 +216,7 @@ absl::Status LocalReplica::NoteRecovery() {
                           WeakQuorumOf(replica())))
     return absl::OkStatus();
   founding_->NoteHasData();
-  return markers_.SetRecovering(false);
+  return markers_.Record(founding().state());
 }
 
 absl::Status LocalReplica::BeginRecording() {

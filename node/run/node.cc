@@ -47,7 +47,6 @@
 #include "node/run/proof_file.h"
 #include "node/run/quorum_gate.h"
 #include "node/run/vote_log.h"
-#include "node/status/last_leader.h"
 #include "node/status/status_text.h"
 #include "node/tell/datagram.h"
 #include "node/tell/narrator.h"
@@ -170,7 +169,9 @@ absl::Status Node::Start(ClientListeners inherited) {
     probe_ = std::make_unique<ReadProbe>(loop_.get(), &users_);
     reporter_.SetProbe(probe_.get());
   }
-  narrator_.Info("serving", Greeting());
+  greeting_ = Greeting(config_, own_, options_.client_tls != nullptr,
+                       members_.keys() != nullptr);
+  narrator_.Info("serving", greeting_);
   if (local_.driver().is_suspended() && !members_.tracker().IsJoining())
     narrator_.Info("founding", kAwaitsFounding);
   return absl::OkStatus();
@@ -247,26 +248,6 @@ absl::Status Node::OpenServer(UniqueFd inherited) {
   return absl::OkStatus();
 }
 
-std::string Node::Greeting() const {
-  const Config& core = local_.replica().config();
-  return absl::StrCat(
-      "serving clients on ", ToString(own_.client),
-      options_.client_tls == nullptr ? "" : " with TLS", " and peers on ",
-      ToString(own_.peer.front()), " (", RowOf(core.mode).name, ", node ",
-      config_.node_id(),
-      config_.application().empty()
-          ? absl::StrCat(
-                std::cmp_greater(config_.node_id(), config_.members_size())
-                    ? ", one"
-                    : "",
-                " of ", config_.members_size())
-          : " for " + config_.application(),
-      members_.keys() == nullptr
-          ? ", unencrypted links: anyone on this machine can "
-            "impersonate a node)"
-          : ", links with TLS 1.3)");
-}
-
 void Node::UseClientTls(ClientTls tls) {
   options_.client_tls = std::move(tls);
   clients_->SetTls(options_.client_tls);
@@ -313,7 +294,7 @@ absl::Status Node::OpenHttp(UniqueFd inherited) {
 
 absl::Status Node::Run() {
   absl::Status status;
-  manager_->Ready(Greeting());
+  manager_->Ready(greeting_);
   TellWhoMayEnter(!users_.users().empty());
   for (const std::string& warning : TransportWarnings(config_))
     narrator_.Error("clients", warning);
@@ -349,7 +330,8 @@ absl::Status Node::Run() {
     status = local_.driver().FinishTurn();
     if (status.ok()) status = local_.NoteRecovery();
     if (local_.TakeDiskAlarm()) peers_.links().TellVitals();
-    TellLeader();
+    if (!local_.driver().is_suspended())
+      leader_log_.Update(local_.replica(), narrator_, stats_);
     FollowMembers();
     AnswerRefused();
     if (HasKeyEvents()) SendKeyEvents();
@@ -436,38 +418,6 @@ void Node::Abandon(const absl::Status& why) {
   clients_->Flush();
   if (http_ != nullptr) http_->Flush();
   local_.StopSyncing();
-}
-
-void Node::TellLeader() {
-  const std::optional<Leadership> now = LeadershipOf(local_.replica());
-  if (now == leadership_ || local_.driver().is_suspended()) return;
-  const std::optional<Leadership> last = std::exchange(leadership_, now);
-  if (!now->leader.has_value()) {
-    const Replica& replica = local_.replica();
-    const int n = replica.Voters().size();
-    const NodeId self = replica.config().self;
-    const bool is_new = n > 1 && replica.Voters().Contains(self) &&
-                        !replica.replicator().Counts(self);
-    const std::string why = WhyLeaderWent(replica.replicator());
-    const bool had_one = last.has_value() && last->leader.has_value();
-    return narrator_.Info(
-        "leader",
-        absl::StrCat(
-            "no leader is known",
-            had_one && !why.empty()
-                ? absl::StrCat(": node ", NumberOf(*last->leader), " ", why)
-                : "",
-            is_new ? absl::StrCat(
-                         "; this node has no data yet, and votes once all ", n,
-                         " nodes are up or a leader readmits it")
-                   : ""),
-        {{"term", now->term}});
-  }
-  if (!last.has_value() || last->leader != now->leader) ++stats_.leader_changes;
-  const uint64_t leader = NumberOf(*now->leader);
-  narrator_.Info("leader",
-                 absl::StrCat("node ", leader, " leads in term ", now->term),
-                 {{"peer", leader}, {"term", now->term}});
 }
 
 absl::Status Node::MaybeResumeReplica() {

@@ -53,6 +53,7 @@
 #include "node/run/driver.h"
 #include "node/run/http_port.h"
 #include "node/run/key_events.h"
+#include "node/run/leader_log.h"
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
 #include "node/run/node_options.h"
@@ -101,7 +102,6 @@ class Node : private PeerObserver, private DriverHost {
   void RefreshUsers();
   absl::Status OpenServer(UniqueFd inherited);
   absl::Status OpenHttp(UniqueFd inherited);
-  std::string Greeting() const;
   // Says in the log, and to the process that has asked for it, what it has refused.
   void Reload();
   // Returns a message that names the changes which need a restart, if there are any.
@@ -119,8 +119,6 @@ class Node : private PeerObserver, private DriverHost {
   // Drops the event if that peer is waiting.
   void HandleFrom(NodeId peer, const Event& event);
   void BeginDrain();
-  // To the log, where another one leads.
-  void TellLeader();
   // Also sends etcd clients away once this node knows of its removal.
   void FollowMembers();
   // When it ends at the latest; kNever: it does not drain.
@@ -201,7 +199,8 @@ class Node : private PeerObserver, private DriverHost {
   ClockWatch clock_watch_;
   bool has_left_ = false;
   std::unique_ptr<ServiceManager> manager_;
-  std::optional<Leadership> leadership_;  // As it was told.
+  std::string greeting_;
+  LeaderLog leader_log_;
 
   uint64_t corrected_ = 0;  // Keys, as it was told.
   TimerId certificate_timer_;

@@ -72,7 +72,7 @@ class Peers {
     waiting_.Erase(peer);
     has_reported_.Erase(peer);
   }
-  // Peers that are linked, but whose replicas do not run yet. For this node's replica they are down.
+  // Linked peers whose replicas do not run yet. For this node's replica they are down.
   NodeSet waiting() const { return waiting_; }
   NodeSet Running() const {
     return links().Up().Where(

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/modes.h"
 #include "core/types.h"
 #include "net/discovery/address_record.h"
 #include "net/discovery/interfaces.h"
@@ -115,6 +116,25 @@ absl::StatusOr<UniqueFd> OpenPeerPort(const NodeConfig& config,
   if (!port.ok()) return port.status();
   own.peer = Reachable(address, config.listen_host(), *port);
   return listener;
+}
+
+std::string Greeting(const NodeConfig& config, const OwnAddresses& own,
+                     bool has_client_tls, bool has_peer_tls) {
+  return absl::StrCat(
+      "serving clients on ", ToString(own.client),
+      has_client_tls ? " with TLS" : "", " and peers on ",
+      ToString(own.peer.front()), " (",
+      RowOf(static_cast<Mode>(config.mode())).name, ", node ", config.node_id(),
+      config.application().empty()
+          ? absl::StrCat(
+                std::cmp_greater(config.node_id(), config.members_size())
+                    ? ", one"
+                    : "",
+                " of ", config.members_size())
+          : " for " + config.application(),
+      has_peer_tls ? ", links with TLS 1.3)"
+                   : ", unencrypted links: anyone on this machine can "
+                     "impersonate a node)");
 }
 
 }  // namespace distdb

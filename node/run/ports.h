@@ -3,6 +3,7 @@
 #ifndef DISTDB_NODE_RUN_PORTS_H_
 #define DISTDB_NODE_RUN_PORTS_H_
 
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -30,6 +31,10 @@ absl::StatusOr<UniqueFd> OpenClientPort(const NodeConfig& config,
                                         UniqueFd inherited = {});
 absl::StatusOr<UniqueFd> OpenPeerPort(const NodeConfig& config,
                                       OwnAddresses& own);
+
+// The log line that names the open ports, and how they are secured.
+std::string Greeting(const NodeConfig& config, const OwnAddresses& own,
+                     bool has_client_tls, bool has_peer_tls);
 
 }  // namespace distdb
 

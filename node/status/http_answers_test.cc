@@ -222,6 +222,7 @@ std::set<std::string> NamesIn(const std::string& status) {
 TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
   NodeView view = ViewOf(4);
   view.leadership.emplace();
+  view.founding.emplace();
   view.deleted_held_by.Insert(NodeId(3));
   view.expiry_waits_for.Insert(NodeId(3));
   view.filling.emplace();

@@ -40,7 +40,7 @@ class DiscoveryTest : public ::testing::Test {
   DiscoveryTest() {
     const Finished init =
         RunDistdb({"init", "--dir=" + dir_.path(), "--base_port=0",
-                   absl::StrCat("--nodes=", kNodes)});
+                   "--mode=bracha", absl::StrCat("--nodes=", kNodes)});
     EXPECT_EQ(init.exit, (ChildExit{0, 0})) << init.err;
     EXPECT_THAT(init.out, HasSubstr("--discover=multicast\n"));
   }
@@ -99,7 +99,7 @@ class DiscoveryTest : public ::testing::Test {
     absl::StatusOr<DatabaseClient> client = Connect(writer);
     ASSERT_TRUE(client.ok()) << client.status();
     const absl::StatusOr<std::string> token = client->Put("key", value);
-    ASSERT_TRUE(token.ok()) << token.status();
+    ASSERT_TRUE(token.ok()) << token.status() << Logs();
     for (int id = 1; id <= kNodes; ++id) {
       if (nodes_[id] == nullptr) continue;
       absl::StatusOr<DatabaseClient> reader = Connect(id);
