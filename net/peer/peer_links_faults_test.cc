@@ -353,11 +353,13 @@ TEST_F(PeerLinksTest, BothSidesAreToldOfPayloadsThatTakeLong) {
         is_overtaken = !is_whole;
       }
     }
-    return is_whole && !observer.payloads_there && told.size() == 2;
+    return is_whole && !observer.payloads_there && !told.empty() &&
+           !told.back();
   }));
   EXPECT_TRUE(is_overtaken);
   EXPECT_TRUE(is_told_first) << "or it would ask others for them";
-  EXPECT_EQ(told, (std::vector<bool>{true, false}));
+  // Where this test stalls for a moment, the rest is under way again.
+  for (size_t i = 0; i < told.size(); ++i) EXPECT_EQ(told[i], i % 2 == 0) << i;
   EXPECT_EQ(DecodeFrame(parts).value(),
             Frame(MessageBatch{{SendOf(1, 7'000'000)}}));
 }

@@ -499,7 +499,8 @@ class OwnFilesTest(unittest.TestCase):
 
     def test_with_endpoints_no_voter_gets_the_files(self) -> None:
         lines = self.init('--mode=ordered', '--hosts=192.0.2.1', '--endpoints=192.0.2.2')
-        self.assertEqual(['ln -sf' in line for line in lines.splitlines()], [False, True])
+        self.assertEqual(['ln -sf' in line for line in lines.splitlines()],
+                         [False, True, False])  # The last line founds the cluster.
         voter, endpoint = ((self.cluster.folder / f'node-{node}.textproto').read_text()
                            for node in (1, 2))
         self.assertNotIn(str(self.secret), voter)

@@ -6,6 +6,7 @@ const SHOWN_MAX = 65536;  // Of a value, in characters or in bytes.
 
 let token = null;  // Of who has signed in.
 let mayWrite = false;
+let clusterMode = null;
 let chosen = null;  // The key whose value is shown, in base64.
 let wanted = null;  // The one that is to be shown, whose value may still be under way.
 let rest = null;  // The range of the keys that are not listed yet.
@@ -59,14 +60,10 @@ async function ask(path, body) {
   throw Object.assign(new Error(said.message ?? said.error ?? `HTTP ${answer.status}`), {code: answer.status});
 }
 
-// Modes bracha and broadcast have only serializable reads, and refuse others as unimplemented.
+// Modes bracha and broadcast have only serializable reads.
 async function readRange(range) {
-  try {
-    return await ask('kv/range', range);
-  } catch (error) {
-    if (error.code !== 501) throw error;
-    return ask('kv/range', {...range, serializable: true});
-  }
+  clusterMode ??= (await (await get('status')).json()).mode;
+  return ask('kv/range', {...range, serializable: ['bracha', 'broadcast'].includes(clusterMode)});
 }
 
 // A field that would change what it is given cannot be written back.
