@@ -67,7 +67,7 @@ void NotCensored::CheckRenewals(Time at, const Event& event,
                                 const Effects& effects,
                                 const Replica& replica) {
   const NodeId origin = replica.config().self;
-  std::map<Seq, Time>& pending = renewals_[origin];
+  std::map<Seq, Renewal>& pending = renewals_[origin];
   for (const Proposal& proposal : effects.proposed) {
     const absl::StatusOr<BatchView> batch =
         DecodeOrderedBatch(proposal.payload.bytes());
@@ -75,7 +75,7 @@ void NotCensored::CheckRenewals(Time at, const Event& event,
                        replica.EntryFormat());
     if (batch.ok()) review.Add(*batch);
     if (review.renews() && review.IsPermitted())
-      pending[proposal.instance.seq] = kNever;
+      pending[proposal.instance.seq] = {};
   }
   if (pending.empty()) return;
   pending.erase(pending.begin(),
@@ -89,13 +89,18 @@ void NotCensored::CheckRenewals(Time at, const Event& event,
     if (message.kind != MessageKind::kPropose ||
         message.instance.origin != origin)
       continue;
-    if ((to & others) == others) pending.erase(message.instance.seq);
+    const auto renewal = pending.find(message.instance.seq);
+    if (renewal == pending.end()) continue;
+    // The view may have changed since the origin sent it to the leader.
+    NodeSet& sent_to = renewal->second.sent_to;
+    sent_to = sent_to | to;
+    if ((sent_to & others) == others) pending.erase(renewal);
   }
   const Tick* const tick = std::get_if<Tick>(&event);
   if (tick == nullptr) return;
-  for (auto& [seq, since] : pending) {
-    since = std::min(since, tick->now);
-    if (tick->now > since + replica.config().raft.election_timeout)
+  for (auto& [seq, renewal] : pending) {
+    renewal.since = std::min(renewal.since, tick->now);
+    if (tick->now > renewal.since + replica.config().raft.election_timeout)
       Defer(Property::kNotCensored, at, origin,
             "has not broadcast a renewal within an election timeout");
   }

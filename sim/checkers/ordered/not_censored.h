@@ -46,9 +46,12 @@ class NotCensored final : public StateChecker {
                      const Replica& replica);
   void CheckTick(Time at, int64_t clock, const Replica& replica);
 
-  // By origin: those that it has neither applied nor broadcast, and the time of its next
-  // tick event.
-  std::map<NodeId, std::map<Seq, Time>> renewals_;
+  struct Renewal {
+    Time since = kNever;  // The origin's first tick event after the proposal.
+    NodeSet sent_to;
+  };
+  // By origin: those that it has neither applied nor broadcast.
+  std::map<NodeId, std::map<Seq, Renewal>> renewals_;
   std::map<NodeId, Seq> applied_;  // By origin, at any node.
   std::map<NodeId, std::map<NodeId, Inbox>> inboxes_;  // By voter and origin.
 };
