@@ -132,7 +132,7 @@ absl::StatusOr<RespValue> AskUndo(DatabaseClient& client,
       "DISTDB.UNDO",           undo.prefix, absl::StrCat(undo.to),
       absl::StrCat(undo.from), start,       mode};
   if (!undo.assumes_no_expiry) words.emplace_back("SKIPUNKNOWN");
-  absl::StatusOr<RespValue> answer = client.CallIdempotent(std::move(words));
+  absl::StatusOr<RespValue> answer = client.CallIdempotent(words);
   absl::string_view error = answer.status().message();
   if (absl::ConsumePrefix(&error, kBadRevisionError))
     return absl::OutOfRangeError(error);
