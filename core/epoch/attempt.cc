@@ -27,7 +27,7 @@ Attempt::Attempt(const ClusterInfo& cluster, Plan plan, Time now)
     : cluster_(cluster),
       plan_(std::move(plan)),
       now_(now),
-      reports_(cluster.value_bytes_max) {
+      reports_(cluster.value_bytes_max, plan_.members.size()) {
   Issue(Directive::Kind::kDrain, Phase::kDraining);
 }
 

@@ -54,6 +54,15 @@ class AttemptTest : public ::testing::Test {
                    now_};
 };
 
+TEST(EpochReportsTest, AReportThatNoMemberCanHaveIsNotCollected) {
+  Reports reports(kValueBytesMax, 4);
+  const uint64_t limit = 4 * Reports::kBytesPerMember;
+  reports.Add(NodeId(0), {}, {.total_bytes = limit, .bytes = "page"});
+  reports.Add(NodeId(1), {}, {.total_bytes = limit + 1, .bytes = "page"});
+  EXPECT_EQ(reports.BytesOf(NodeId(0)), 4u);
+  EXPECT_EQ(reports.BytesOf(NodeId(1)), 0u);
+}
+
 TEST(EpochQuorumsTest,
      AnyReportsAndAnyDecisionShareACorrectNodeAndNeedNoFaultyOne) {
   for (int n = 1; n <= kNodesMax; ++n) {

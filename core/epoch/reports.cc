@@ -18,7 +18,7 @@ void Reports::Add(NodeId from, const std::vector<Seq>& watermarks,
   if (report.watermarks != watermarks || report.digest != page.digest)
     report = {watermarks, page.digest};
   if (report.is_valid.has_value() || page.offset != report.bytes.size() ||
-      page.bytes.size() > kPageBytes)
+      page.bytes.size() > kPageBytes || page.total_bytes > bytes_max_)
     return;
   report.bytes += page.bytes;
   if (report.bytes.size() >= page.total_bytes)

@@ -27,8 +27,12 @@ class Reports {
     NodeSet reached_by;
   };
 
-  explicit Reports(size_t value_bytes_max)
-      : value_bytes_max_(value_bytes_max) {}
+  // A window of each member's shortest mutations, with the headers that they have in a report.
+  static constexpr uint64_t kBytesPerMember = uint64_t{96} << 20;
+
+  Reports(size_t value_bytes_max, int members)
+      : value_bytes_max_(value_bytes_max),
+        bytes_max_(kBytesPerMember * static_cast<uint64_t>(members)) {}
 
   // Where the node's next page begins.
   uint64_t BytesOf(NodeId node) const;
@@ -46,6 +50,7 @@ class Reports {
   };
 
   const size_t value_bytes_max_;
+  const uint64_t bytes_max_;
   std::map<NodeId, Report> reports_;
 };
 

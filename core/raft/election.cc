@@ -234,7 +234,9 @@ void Election::HandlePreVoted(NodeId from, const PreVoted& answer,
   // The disk may have turned out to be an old copy since the pre-vote began.
   if (answer.term != node_.term() + 1 || hard_.disk() == 0) return;
   votes_.Insert(from);
-  const Duration took = node_.now - Time(static_cast<int64_t>(answer.asked_at));
+  const Duration took =
+      node_.now - Time(static_cast<int64_t>(
+                      std::min<uint64_t>(answer.asked_at, INT64_MAX)));
   round_trip_ = std::clamp(took, round_trip_, node_.config.resend_interval_max);
   if (node_.members().IsMajority(votes_)) StartCampaign(effects);
 }

@@ -127,6 +127,37 @@ void Engine::HandleTick(Time now, Effects& effects) {
   reads_.Tick(effects);
 }
 
+// Whether its numbers fit the tables and counters that they reach.
+static bool IsWithinLimits(const Message& message, const Config& config) {
+  const auto fits = [&](const std::optional<Members>& members) {
+    const NodeSet known = NodeSet::FirstN(config.nodes);
+    return members.has_value() && (members->All() & known) == members->All() &&
+           members->changed.value() < static_cast<uint32_t>(config.nodes);
+  };
+  const absl::string_view bytes = message.payload.bytes();
+  const auto has_valid_entry = [&](uint32_t life) {
+    const sequence::Entry entry{
+        .life = life, .instance = message.instance, .payload = message.payload};
+    return !entry.ListsMembers() || fits(ReadMembers(bytes));
+  };
+  switch (message.kind) {
+    case MessageKind::kPropose:
+      return has_valid_entry(ReadNumbers<raft::Propose>(message.digest).life);
+    case MessageKind::kAppend:
+      return has_valid_entry(ReadNumbers<Append>(message.digest).life);
+    case MessageKind::kSnapshot: {
+      const auto part = ReadNumbers<Part>(message.digest);
+      const auto header = ReadSnapshotHeader(bytes, config);
+      // SnapshotReceiver reports a header that it cannot read.
+      return part.part == 0 && part.index < Index{1} << 62 &&
+             (!header.has_value() || !header->metadata.members.has_value() ||
+              fits(header->metadata.members));
+    }
+    default:
+      return true;
+  }
+}
+
 void Engine::HandleMessage(NodeId from, const Message& message,
                            Effects& effects) {
   DISTDB_CHECK(from != node_.self(), "a channel is that of another node");
@@ -135,7 +166,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
   const bool is_known =
       Has(message.kind, message_traits::kNumbers) &&
       id.origin.value() < static_cast<uint32_t>(node_.config.nodes);
-  if (!is_known) {
+  if (!is_known || !IsWithinLimits(message, node_.config)) {
     effects.faults.push_back(
         {.node = from, .kind = FaultKind::kMalformedMessage, .instance = id});
     return;

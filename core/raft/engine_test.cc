@@ -52,6 +52,32 @@ Request GetOf(const std::string& key, uint64_t request) {
           .command = Get{.key = key}};
 }
 
+TEST_P(RaftEngineTest, NumbersBeyondTheirLimitsAreMalformed) {
+  Cluster cluster = MakeCluster(3);
+  cluster.Run(5 * kSecond);
+  const int leader = LeaderOf(cluster);
+  const int follower = (leader + 1) % 3;
+  const Payload too_many(
+      WriteMembers({.number = 1, .voters = NodeSet::FirstN(4)}));
+  const InstanceId id = cluster.Id(leader, 0);
+  std::vector<Message> messages = {
+      Tell(Part{99, 1, 1, 50, 3}, id, Payload("run")),
+      Tell(Part{99, 1, 0, UINT64_MAX, 3}, id, Payload("header"))};
+  for (Message& each : messages) each.kind = MessageKind::kSnapshot;
+  for (const Payload& list : {too_many, Payload("no list")}) {
+    messages.push_back(Tell(Append{.term = 99, .index = 1}, id, list));
+    messages.push_back(Tell(Propose{}, id, list));
+  }
+  for (const Message& message : messages) {
+    Effects effects;
+    cluster.replica(follower).Step(Receive{NodeId(leader), message}, effects);
+    EXPECT_TRUE(effects.persist.empty() && effects.send.empty());
+  }
+  EXPECT_EQ(cluster.replica(follower).evidence().Count(
+                NodeId(leader), FaultKind::kMalformedMessage),
+            messages.size());
+}
+
 TEST_P(RaftEngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
   Cluster cluster(3, [](Config& config) {
     UseRaft(config);

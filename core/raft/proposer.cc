@@ -146,7 +146,8 @@ void Proposer::NoteApplied(const Entry* entry, Effects& effects) {
     hard_.Admit(applied.disk, effects);
   } else if (change == Change::kSuperseded) {
     if (is_old_copy) hard_.Revoke(effects);
-    queue_.Renew(applied.life + 1, node_.now);
+    // A number that a peer has named may wrap around.
+    queue_.Renew(std::max(applied.life + 1, queue_.session()), node_.now);
   }
 }
 
