@@ -72,7 +72,7 @@ class Pipeline {
   // What is known of the requests that the client sends before it reads a reply.
   enum class Tail : uint8_t {
     kArriving,  // Refusals are held.
-    kUnknown,   // Some may come after the fence is lifted.
+    kUnknown,   // More may come, and the connection may end before them.
     kComplete,  // All have been added.
   };
 

@@ -38,6 +38,12 @@ class RefusalTest : public RespServerTest {
     backend_.status = absl::OkStatus();
     answers_ = true;
   }
+  void Pause() {
+    bool has_passed = false;
+    loop_->AddTimer(loop_->now() + kRefusalDelayMax,
+                    [&] { has_passed = true; });
+    ASSERT_TRUE(RunUntil([&] { return has_passed; }));
+  }
   // The first words of the next replies.
   std::string Codes(int count) {
     std::string codes;
@@ -84,7 +90,20 @@ TEST_F(RefusalTest, AWriteThatIsStillArrivingIsRefusedToo) {
   EXPECT_EQ(Read(client_), "-UNAVAILABLE overload");
   Send(client_, "R n\r\n");
   EXPECT_EQ(Codes(1), "-TRYAGAIN");
+  Pause();
   EXPECT_EQ(Call(client_, {"INCR", "n"}), ":1");
+}
+
+TEST_F(RefusalTest, APipelineThatOutlastsItsRefusalHasNoGap) {
+  SendAndRefuseFirst("INCR n\r\nINC", overload_);
+  EXPECT_EQ(Codes(1), "-UNAVAILABLE");
+  // Each read ends between two requests, but the next follows without a pause.
+  Send(client_, "R n\r\n");
+  EXPECT_EQ(Codes(1), "-TRYAGAIN");
+  Send(client_, "INCR n\r\nINC");
+  EXPECT_EQ(Codes(1), "-TRYAGAIN");
+  EXPECT_THAT(ReadToTheEnd(client_), testing::HasSubstr("reconnect"));
+  EXPECT_TRUE(backend_.map.empty());
 }
 
 TEST_F(RefusalTest, ARefusalWaitsForTheRestOfItsPipeline) {
@@ -102,6 +121,7 @@ TEST_F(RefusalTest, TheFenceCoversAPipelineThatIsNotParsedAtOnce) {
   SendAndRefuseFirst(bytes, overload_);
   EXPECT_EQ(Codes(2), "-UNAVAILABLE :0");
   for (size_t i = 0; i < writes; ++i) ASSERT_EQ(Codes(1), "-TRYAGAIN");
+  Pause();
   EXPECT_EQ(Call(client_, {"INCR", "n"}), ":1");
 }
 

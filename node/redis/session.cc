@@ -369,9 +369,14 @@ void Session::EndWith(absl::string_view error) {
 
 void Session::TakeAnswers() {
   const bool was_empty = output_.empty();
-  pipeline_.TakeAnswers(output_, pipeline_.HasRefusal()
-                                     ? AwaitTail()
-                                     : Pipeline::Tail::kComplete);
+  const Pipeline::Tail tail = pipeline_.HasRefusal() || awaits_tail_
+                                  ? AwaitTail()
+                                  : Pipeline::Tail::kComplete;
+  pipeline_.TakeAnswers(output_, tail);
+  // The client has seen the refusals, and has paused since.
+  if (std::exchange(awaits_tail_, tail != Pipeline::Tail::kComplete) &&
+      !awaits_tail_ && output_.empty())
+    refusals_end_ = bytes_out_;
   if (was_empty && !output_.empty()) stalled_since_ = loop_->now();
 }
 
@@ -387,19 +392,25 @@ Pipeline::Tail Session::AwaitTail() {
   }
   // No later request can escape the fence.
   if (!parsing_ || input_ended()) return Pipeline::Tail::kComplete;
-  const Time limit = fenced_since_ + kRefusalDelayMax;
   const Time paused_at = last_input_at_ + pipeline_pause_;
-  if (now >= paused_at && !HasUnreadInput()) {
-    if (HasParsedAllInput()) return Pipeline::Tail::kComplete;
-    // The rest is parsed only after this reply.
-    if (!HasRoom()) return Pipeline::Tail::kUnknown;
+  const bool has_paused = now >= paused_at && !HasUnreadInput();
+  if (has_paused && HasParsedAllInput()) return Pipeline::Tail::kComplete;
+  if (now >= fenced_since_ + kFenceTimeMax) {
+    EndWith(
+        "this connection has not paused since a command was refused, so it may "
+        "apply no more writes; reconnect");
+    return Pipeline::Tail::kUnknown;
   }
-  if (now >= limit) return Pipeline::Tail::kUnknown;
+  const bool is_overdue = now >= fenced_since_ + kRefusalDelayMax;
+  const Time limit =
+      fenced_since_ + (is_overdue ? kFenceTimeMax : kRefusalDelayMax);
   loop_->Cancel(refusal_timer_);
   refusal_timer_ =
       loop_->AddTimer(now < paused_at ? std::min(paused_at, limit) : limit,
                       [this] { PumpLater(); });
-  return Pipeline::Tail::kArriving;
+  // Without room, the rest is parsed only after this reply.
+  return is_overdue || (has_paused && !HasRoom()) ? Pipeline::Tail::kUnknown
+                                                  : Pipeline::Tail::kArriving;
 }
 
 bool Session::HasParsedAllInput() const {
@@ -411,7 +422,7 @@ bool Session::HasUnreadInput() const {
 }
 
 void Session::MaybeLiftFence() {
-  if (!refusals_end_.has_value() || pipeline_.HasRefusal() ||
+  if (!refusals_end_.has_value() || awaits_tail_ || pipeline_.HasRefusal() ||
       !HasParsedAllInput() || !output_.empty() ||
       UnacknowledgedBytes(stream_->socket()) > bytes_out_ - *refusals_end_)
     return;

@@ -33,8 +33,8 @@
 // After a refusal (pipeline.h), no write is applied that the client has sent before it could see
 // that refusal. RESP does not mark the end of a pipeline, so the refusal is held until the client
 // has paused between two requests for kPipelinePause and two round trips, but no longer than
-// kRefusalDelayMax. The fence is lifted once the client's TCP has acknowledged the refusal, and all
-// that had arrived is parsed.
+// kRefusalDelayMax. The fence is lifted after such a pause, once the client's TCP has acknowledged
+// the refusal. Without a pause the connection ends after kFenceTimeMax.
 //
 // An idle one holds no buffer of more than kIdleBytesMax.
 //
@@ -79,6 +79,7 @@ inline constexpr size_t kLingerBytesMax = size_t{1024} * 1024 * 1024;
 inline constexpr Duration kLingerMax = 10 * kSecond;
 inline constexpr Duration kPipelinePause = 20 * kMillisecond;
 inline constexpr Duration kRefusalDelayMax = 500 * kMillisecond;
+inline constexpr Duration kFenceTimeMax = 3 * kSecond;
 
 // What the sessions of a server hold of requests and answers, and how much of
 // it may be a backlog.
@@ -199,7 +200,7 @@ class Session : public FdHandler {
   // The last answer: no more requests are looked for.
   void EndWith(absl::string_view error);
   void TakeAnswers();
-  // Requires a refusal in the pipeline. Asks for another Pump if the tail is still arriving.
+  // Requires a fence. Asks for another Pump unless the tail is complete.
   Pipeline::Tail AwaitTail();
   bool HasParsedAllInput() const;
   bool HasUnreadInput() const;
@@ -251,6 +252,7 @@ class Session : public FdHandler {
 
   Time last_input_at_;
   Time fenced_since_ = kNever;
+  bool awaits_tail_ = false;
   Duration pipeline_pause_ = 0;
   TimerId refusal_timer_;
   // A value of bytes_out_ that includes all refusals, and at which no input was unread.
