@@ -98,6 +98,13 @@ struct Get {
   // It belongs to one response with its client's previous Get: see kJoinedGetsBytesMax.
   bool is_joined = false;
   ByteRange part = {};  // The reply has only these bytes of the value.
+  // Read from the same state as `key`. The reply then has `which_existed`, and an entry for each
+  // key that exists. Its versions and expiries mean nothing.
+  std::vector<std::string> more_keys = {};
+
+  bool AnyKey(auto predicate) const {
+    return predicate(key) || std::ranges::any_of(more_keys, predicate);
+  }
 
   bool ReadsValue() const { return !keys_only && !size_only; }
 
@@ -151,7 +158,7 @@ struct Reply {
   Dot token;
   // Write: how many of its keys existed when it was applied here.
   uint32_t existed = 0;
-  // The same for each mutation, where there are several.
+  // The same for each mutation, where there are several, and for each key of a Get.
   std::vector<bool> which_existed;
   // Get: 0 or 1 entry; List: the page.
   std::vector<KeyValue> entries;

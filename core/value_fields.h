@@ -74,7 +74,7 @@ void FieldsOf(Archive& archive, Write& write) {
 template <typename Archive>
 void FieldsOf(Archive& archive, Get& get) {
   archive(get.key, get.at_least, get.stale, get.keys_only, get.size_only,
-          get.is_joined, get.part.first, get.part.last);
+          get.is_joined, get.part.first, get.part.last, get.more_keys);
 }
 
 template <typename Archive>
@@ -203,7 +203,7 @@ void FieldsOf(Archive& archive, Config& config) {
           config.bracha.forget_interval, config.bracha.early,
           config.bracha.members_let_keys_expire, config.entry_format,
           config.cluster_id, config.starts_under_grants, config.joins_from,
-          config.founding_wait, config.start);
+          config.start);
 }
 
 }  // namespace distdb

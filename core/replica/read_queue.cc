@@ -19,7 +19,10 @@ namespace {
 
 size_t WaitingBytes(const Command& command) {
   if (const Get* get = std::get_if<Get>(&command)) {
-    return kWaitingReadBytes + get->key.size();
+    size_t bytes = kWaitingReadBytes + get->key.size();
+    for (const std::string& key : get->more_keys)
+      bytes += sizeof(std::string) + key.size();
+    return bytes;
   }
   const List& list = std::get<List>(command);
   return kWaitingReadBytes + list.prefix.size() + list.start.size();
@@ -71,7 +74,10 @@ absl::Status ReadQueue::Validate(const Command& command, Dot at_least) const {
   }
   absl::Status status;
   if (const Get* get = std::get_if<Get>(&command)) {
-    status = CheckKey("a key", get->key, kKeyBytesMax);
+    get->AnyKey([&](const std::string& key) {
+      status = CheckKey("a key", key, kKeyBytesMax);
+      return !status.ok();
+    });
   } else if (const List* list = std::get_if<List>(&command)) {
     if (list->limit < 1 || list->limit > kListLimitMax) {
       return absl::InvalidArgumentError(
@@ -95,7 +101,9 @@ bool ReadQueue::IsInDoubt(const Command& read) const {
   const transfer::Doubts& doubts = recovery_.transfer().doubts();
   const bool is_all = recovery_.MayLackAll();
   if (const Get* get = std::get_if<Get>(&read)) {
-    return !get->stale && (is_all || doubts.IsAbout(get->key));
+    return !get->stale && (is_all || get->AnyKey([&](const std::string& key) {
+      return doubts.IsAbout(key);
+    }));
   }
   const List& list = std::get<List>(read);
   return !list.stale && (is_all || doubts.IsAbout(list));
@@ -106,6 +114,25 @@ bool ReadQueue::IsReady(const Command& read, Dot at_least,
   if (store_.is_mid_write()) return false;
   return HasApplied(at_least) && replicator_.ReadableUpTo() >= ticket &&
          !IsInDoubt(read) && (ticket == 0 || !time_.AwaitsTicks());
+}
+
+bool ReadQueue::AddEntry(const Get& get, const std::string& key,
+                         ValueReader& reader, Reply& reply) {
+  const EntryPtr entry = get.ReadsValue() ? store_.Find(key) : store_.Peek(key);
+  if (!get.more_keys.empty()) reply.which_existed.push_back(entry != nullptr);
+  if (entry == nullptr) return true;
+  const ValueView value = get.ReadsValue() ? entry->value : ValueView();
+  reply.value_bytes = entry->value.size();
+  joined_bytes_ += get.part.In(value.size()).second;
+  if (joined_bytes_ > kJoinedGetsBytesMax) return false;
+  reply.entries.push_back({key, get.part.Of(reader.Read(value))});
+  if (has_one_log_) reply.version = entry->version.timestamp.value();
+  if (entry->expires_at != kNoExpiry) {
+    const int64_t time = has_one_log_ ? time_.LogTime() : store_.time();
+    reply.expires_at_ms = entry->expires_at;
+    reply.left = std::max<int64_t>(entry->expires_at - time, 0);
+  }
+  return true;
 }
 
 void ReadQueue::Serve(ClientId client, RequestId request,
@@ -120,24 +147,13 @@ void ReadQueue::Serve(ClientId client, RequestId request,
     reply.status = RestoreInProgress();
   } else if (get == nullptr) {
     reply.entries = store_.Page(std::get<List>(command), reply.more, reader);
-  } else if (const EntryPtr entry = get->ReadsValue() ? store_.Find(get->key)
-                                                      : store_.Peek(get->key);
-             entry != nullptr) {
-    const ValueView value = get->ReadsValue() ? entry->value : ValueView();
-    reply.value_bytes = entry->value.size();
-    joined_bytes_ += get->part.In(value.size()).second;
-    if (joined_bytes_ > kJoinedGetsBytesMax) {
-      reply.status = absl::InvalidArgumentError(
-          "the values are too large to read at once: request fewer keys");
-      return effects.replies.push_back(std::move(reply));
-    }
-    reply.entries.push_back({get->key, get->part.Of(reader.Read(value))});
-    if (has_one_log_) reply.version = entry->version.timestamp.value();
-    if (entry->expires_at != kNoExpiry) {
-      const int64_t time = has_one_log_ ? time_.LogTime() : store_.time();
-      reply.expires_at_ms = entry->expires_at;
-      reply.left = std::max<int64_t>(entry->expires_at - time, 0);
-    }
+  } else if (get->AnyKey([&](const std::string& key) {
+               return !AddEntry(*get, key, reader, reply);
+             })) {
+    reply = Answer(
+        client, request,
+        absl::InvalidArgumentError(
+            "the values are too large to read at once: request fewer keys"));
   }
   if (!reader.ok()) reply = Answer(client, request, reader.status());
   effects.replies.push_back(std::move(reply));

@@ -92,6 +92,9 @@ class ReadQueue {
   bool CannotCatchUp(const Waiting& read) const;
   Time DeadlineOf(const Waiting& read) const;
   absl::Status TimeoutError(const Waiting& read) const;
+  // Returns false if the value would exceed kJoinedGetsBytesMax.
+  bool AddEntry(const Get& get, const std::string& key, ValueReader& reader,
+                Reply& reply);
   void Serve(ClientId client, RequestId request, const Command& command,
              Effects& effects);
 

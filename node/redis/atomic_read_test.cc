@@ -66,10 +66,10 @@ TEST_F(AtomicReadTest, ApplyingPausesForAllSlicesButNotForASingleOne) {
   EXPECT_EQ(backend_.reads_while_paused, 0u);
   EXPECT_EQ(Call(client_, WithKeys("EXISTS", kManyKeys)),
             absl::StrCat(":", kManyKeys));
-  EXPECT_EQ(backend_.reads_while_paused, kManyKeys);
-  EXPECT_LE(backend_.pending_max, kSliceKeys);
+  EXPECT_EQ(backend_.reads_while_paused, 3u);
+  EXPECT_EQ(backend_.pending_max, 1u);
   Call(client_, {"KEYS", "*"});
-  EXPECT_EQ(backend_.reads_while_paused, kManyKeys + 3);
+  EXPECT_EQ(backend_.reads_while_paused, 6u);
   EXPECT_TRUE(RunUntil([&] { return !backend_.is_paused; }));
 }
 

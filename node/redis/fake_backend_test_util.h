@@ -65,8 +65,11 @@ class FakeBackend : public Backend, private FakeStatus {
   void AppendValuesOf(const Command& command,
                       std::vector<Value>&) const override {
     if (!notes_prefetches) return;
-    if (const Get* const get = std::get_if<Get>(&command))
-      prefetched_keys.push_back(get->key);
+    const Get* const get = std::get_if<Get>(&command);
+    if (get == nullptr) return;
+    prefetched_keys.push_back(get->key);
+    for (const std::string& key : get->more_keys)
+      prefetched_keys.push_back(key);
   }
   const ReplicaStatus& replica() const override { return *this; }
   bool IsBacklogged() const override { return is_backlogged; }
@@ -142,13 +145,17 @@ class FakeBackend : public Backend, private FakeStatus {
         }
       }
     } else if (auto* get = std::get_if<Get>(&next.command)) {
-      const auto found = map.find(get->key);
-      if (found != map.end()) {
+      get->AnyKey([&](const std::string& key) {
+        const auto found = map.find(key);
+        if (!get->more_keys.empty())
+          reply.which_existed.push_back(found != map.end());
+        if (found == map.end()) return false;
         reply.entries.push_back({found->first, get->part.Of(found->second)});
         reply.value_bytes = found->second.size();
-        reply.version = transactions.VersionOf(get->key);
-        reply.left = reply.expires_at_ms = transactions.ExpiryOf(get->key);
-      }
+        reply.version = transactions.VersionOf(key);
+        reply.left = reply.expires_at_ms = transactions.ExpiryOf(key);
+        return false;
+      });
     } else if (auto* all = std::get_if<Transaction>(&next.command)) {
       EXPECT_TRUE(transacts);
       reply.token = Dot{NodeId(2), ++seq_};

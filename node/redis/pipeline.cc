@@ -82,6 +82,8 @@ void Pipeline::Join(uint64_t serial, Entry& entry) {
   DISTDB_CHECK(!writes || !entry.lines.empty(),
                "a write names its keys: reads of them wait for it");
   entry.reads_keys = !writes && !entry.lines.empty();
+  // Waiting for all earlier writes is cheaper than waiting for each of many keys.
+  if (!writes && entry.lines.size() > kSmallPipeline) entry.lines.clear();
   if (writes || entry.lines.empty()) entry.lines.push_back(kAllKeys);
   const bool looks = writes && entry.task->LooksFirst();
   for (const uint64_t line : entry.lines) {
@@ -217,7 +219,9 @@ void Pipeline::HandleReply(Reply reply, std::vector<BackendRequest>& requests) {
     }
   }
   if (entry.reads_keys && part != kBarrierPart && reply.status.ok()) {
-    ++(reply.entries.empty() ? counts_.misses : counts_.hits);
+    counts_.hits += reply.entries.size();
+    counts_.misses +=
+        std::max<size_t>(reply.which_existed.size(), 1) - reply.entries.size();
   }
   parts_.clear();
   task.HandleReply(part, std::move(reply), parts_);

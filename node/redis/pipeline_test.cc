@@ -88,10 +88,11 @@ class PipelineTest : public testing::Test {
         map_[each.key] = each.value;
       }
     } else if (const auto* get = std::get_if<distdb::Get>(&command)) {
-      const auto found = map_.find(get->key);
-      if (found != map_.end()) {
-        reply.entries.push_back({found->first, found->second});
-      }
+      get->AnyKey([&](const std::string& key) {
+        reply.which_existed.push_back(map_.contains(key));
+        if (map_.contains(key)) reply.entries.push_back({key, map_[key]});
+        return false;
+      });
     } else {
       for (const auto& [key, value] : map_) {
         reply.entries.push_back({key, value});

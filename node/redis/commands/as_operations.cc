@@ -25,6 +25,7 @@ void MoveOperations(Command& command, std::vector<Operation>& operations) {
                             .value = std::move(each.value)});
     }
   } else if (const auto* get = std::get_if<Get>(&command)) {
+    DISTDB_CHECK(get->more_keys.empty(), "the task asks at once");
     // It sees all that was answered before.
     operations.push_back(
         {.kind = get->keys_only ? OperationKind::kLook : OperationKind::kGet,

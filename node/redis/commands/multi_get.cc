@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,12 +30,13 @@ class MGetTask : public MultiGet {
   }
 
  private:
-  void Take(uint32_t part, Reply& from) override {
-    std::string& value = values_[part];
-    if (from.entries.empty()) {
+  void Take(uint32_t index, const std::string* found,
+            uint64_t /*version*/) override {
+    std::string& value = values_[index];
+    if (found == nullptr) {
       AppendNil(protocol(), value);
     } else {
-      AppendBulk(from.entries.front().value, value);
+      AppendBulk(*found, value);
     }
     bytes_ += value.size();
     if (bytes_ > kReplyBytesMax) {
@@ -57,8 +59,9 @@ class ExistsTask : public MultiGet {
       : MultiGet(std::move(keys), /*keys_only=*/true) {}
 
  private:
-  void Take(uint32_t /*part*/, Reply& from) override {
-    existing_ += from.entries.empty() ? 0 : 1;
+  void Take(uint32_t /*index*/, const std::string* found,
+            uint64_t /*version*/) override {
+    existing_ += found == nullptr ? 0 : 1;
   }
   void Render() override { AppendInteger(existing_, reply()); }
 
@@ -74,23 +77,34 @@ void MultiGet::VisitKeys(
 
 void MultiGet::Start(std::vector<PartRequest>& requests) {
   while (in_flight_ < in_flight_max_ && next_ < keys_.size()) {
-    const auto part = static_cast<uint32_t>(next_++);
-    ++in_flight_;
-    requests.push_back(
-        {part, Get{.key = std::move(keys_[part]), .keys_only = keys_only_}});
+    const auto part = static_cast<uint32_t>(next_);
+    const auto first = std::make_move_iterator(keys_.begin() + part);
+    const uint32_t count = KeysOf(part);
+    next_ += count;
+    in_flight_ += count;
+    requests.push_back({part, Get{.key = *first,
+                                  .keys_only = keys_only_,
+                                  .more_keys = {first + 1, first + count}}});
   }
 }
 
 std::optional<size_t> MultiGet::AskAtOnce() {
   in_flight_max_ = keys_.size();
+  keys_per_get_ = 1;  // Each may become an operation of the transaction.
   return keys_.size();
 }
 
 void MultiGet::HandleReply(uint32_t part, Reply from,
                            std::vector<PartRequest>& requests) {
-  --in_flight_;
+  const uint32_t count = KeysOf(part);
+  in_flight_ -= count;
   if (error_.ok()) error_ = from.status;
-  if (error_.ok()) Take(part, from);
+  auto entry = from.entries.begin();
+  for (uint32_t i = 0; i < count && error_.ok(); ++i) {
+    const bool exists =
+        count == 1 ? !from.entries.empty() : from.which_existed[i];
+    Take(part + i, exists ? &entry++->value : nullptr, from.version);
+  }
   if (in_flight_ > 0) return;
   if (error_.ok() && next_ < keys_.size()) return Start(requests);
   if (error_.ok()) {

@@ -22,7 +22,7 @@ class Watch : public MultiGet {
   // The versions of `keys` are for the guards from `first` on.
   Watch(std::shared_ptr<Watched> watched, size_t first,
         std::vector<std::string> keys)
-      : MultiGet(std::move(keys), /*keys_only=*/true),
+      : MultiGet(std::move(keys), /*keys_only=*/true, /*needs_versions=*/true),
         watched_(std::move(watched)),
         first_(first) {}
 
@@ -46,8 +46,9 @@ class Watch : public MultiGet {
   }
 
  private:
-  void Take(uint32_t part, Reply& from) override {
-    watched_->SetVersion(first_ + part, from.version);
+  void Take(uint32_t index, const std::string* /*value*/,
+            uint64_t version) override {
+    watched_->SetVersion(first_ + index, version);
   }
   void Render() override { AppendSimple("OK", reply()); }
 

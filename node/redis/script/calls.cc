@@ -87,6 +87,7 @@ std::string CallsInSpace::Call(std::vector<std::string> arguments) {
   }
   const TaskPtr task = ParseCommand(std::move(arguments), context_);
   std::vector<PartRequest> requests;
+  task->AskAtOnce();  // As in a transaction.
   task->Start(requests);
   // An answer may ask for more.
   for (size_t next = 0; next < requests.size(); ++next) {
