@@ -220,7 +220,8 @@ std::vector<Subcommand> DataSubcommands() {
        "distdb backup /backups/monday --dir=cluster\n"
        "  distdb backup --format=etcd snapshot.db   an etcd snapshot\n"
        "  distdb backup - | gzip > monday.gz        to standard output\n"
-       "  distdb backup saved --data_dir=/var/lib/distdb   from a stopped node",
+       "  distdb backup saved --data_dir=/var/lib/distdb --stale   from a "
+       "stopped node",
        nullptr,
        {"dir", "data_dir", "config", "skip_damaged", "stale"}},
       {"restore",

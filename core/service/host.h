@@ -31,7 +31,7 @@ class Host {
   virtual uint64_t Random() = 0;
 
   virtual const ReplicaStatus& status() const = 0;
-  // False if the node knows no leader, or knows that it cannot commit.
+  // False if the mode has a leader and the node knows none, or if it knows that it cannot commit.
   virtual bool HasLeader() const = 0;
 
   virtual void Respond(StreamId stream, Response response) = 0;

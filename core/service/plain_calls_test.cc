@@ -84,6 +84,8 @@ TEST_F(PlainCallsTest, AModeWithoutALogPassesTheHealthCheckOfEtcdctl) {
   EXPECT_EQ(ErrorOf(check), PermissionDenied());
   const absl::Status draining = absl::UnavailableError("shutting down");
   EXPECT_EQ(ErrorOf(check, draining), draining);
+  has_leader_ = false;
+  EXPECT_EQ(ErrorOf(check), NoLeader());
 }
 
 TEST_F(PlainCallsTest, AModeWithoutALogHasNoRevision) {

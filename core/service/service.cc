@@ -183,11 +183,12 @@ void Service::Dispatch(const Context& context, Request&& request) {
   const StreamId stream = context.stream;
   if (!host_.status().HasLog() && ChecksHealth(request) &&
       !std::get<Read>(request).serializable) {
-    // The read must be refused, but only a node that serves other reads may look healthy.
-    return reads_.ReadAfter(Get{.keys_only = true}, context,
-                            [this, stream](const StoreView&) {
-                              host_.Fail(stream, PermissionDenied());
-                            });
+    // The read must be refused, but only a node that serves reads and writes may look healthy.
+    return reads_.ReadAfter(
+        Get{.keys_only = true}, context, [this, stream](const StoreView&) {
+          host_.Fail(stream,
+                     host_.HasLeader() ? PermissionDenied() : NoLeader());
+        });
   }
   const absl::Status supported = CheckSupport(request);
   if (!supported.ok()) return Refuse(stream, request, supported);

@@ -5,6 +5,7 @@ import base64
 import http.client
 import json
 import os
+import signal
 import stat
 import unittest
 
@@ -61,9 +62,18 @@ class BackupTest(unittest.TestCase):
                     self.assertIn(b'value', file.read_bytes())
                 self.expect(run(servers, 'backup', servers.folder / 'accepted', '--stale'), 0,
                             'but possibly stale')
-                if mode != 'broadcast':  # There one node is a quorum.
-                    answer = self.send(servers, 'maintenance/snapshot').getresponse()
-                    self.assertIn(b'distdb backup --stale', answer.read())
+                answer = self.send(servers, 'maintenance/snapshot').getresponse()
+                self.assertIn(b'`distdb backup', answer.read())
+                servers.kill(0)
+                self.expect(servers.run('backup', f'{servers.folder}/stopped',
+                                        f'--data_dir={servers.data}/node-1'), 1, STALE)
+
+    def test_a_node_that_has_not_noticed_its_isolation_confirms_no_backup(self):
+        servers = self.enterContext(Distdb(DISTDB, 4, mode='bracha'))
+        self.expect(run(servers, 'put', 'key', 'value'), 0)
+        for node in 1, 2, 3:
+            servers.processes[node].send_signal(signal.SIGSTOP)
+        self.expect(run(servers, 'backup', servers.folder / 'backup'), 1, STALE)
 
     def test_a_snapshot_of_a_lagging_node_has_all_acknowledged_writes(self):
         cluster = self.start_endpoint()
@@ -135,6 +145,19 @@ class BackupTest(unittest.TestCase):
         self.assertEqual(run(target, 'list').stdout, '')
         self.expect(run(target, 'restore', file, '--allow_unauthenticated'), 0, 'is open')
         self.expect(run(target, 'restore', file, '--allow_unauthenticated'), 2, '--force')
+
+    def test_force_changes_no_user_of_a_cluster_that_has_its_own(self):
+        file = self.backup_with_users(is_enabled=True)
+        target = self.enterContext(Distdb(DISTDB))
+        self.call(target, 'kv/put', key=encoded('other'), value='')
+        self.call(target, 'auth/user/add', name='root', password='newer')
+        self.call(target, 'auth/user/grant', user='root', role='root')
+        self.expect(run(target, 'restore', file, '--force'), 2, '--activate_users')
+        self.call(target, 'auth/enable')
+        (target.folder / 'password').write_text('newer')
+        as_root = ('--user=root', f'--password_file={target.folder}/password')
+        self.expect(run(target, 'restore', file, '--force', *as_root), 0, 'skipped users')
+        self.expect(run(target, 'get', 'key', *as_root), 0, 'secret')
 
     def test_users_of_an_open_source_get_no_access_unasked(self):
         file = self.backup_with_users(is_enabled=False)

@@ -126,7 +126,8 @@ class Cluster(Distdb):
         return Backup(self, f'--addr=127.0.0.1:{self.base}', *flags)
 
     def offline(self, *flags):
-        return Backup(self, f'--data_dir={self.directory}', *flags)
+        stale = ['--stale'] * (len(self.ports) > 1)
+        return Backup(self, f'--data_dir={self.directory}', *stale, *flags)
 
     def segments(self):
         return sorted(self.directory.glob('log-*'))
@@ -151,7 +152,7 @@ class SalvageTest(unittest.TestCase):
         self.assertTrue(saved.values.items() <= whole.values.items(), saved.report)
         lost = whole.values.keys() - saved.values.keys()
         if lost:
-            self.assertIn('but incomplete', saved.report)
+            self.assertRegex(saved.report, '(but|and) incomplete')
         if not re.search('Missing: (log index|write|any)', saved.report):
             self.assertEqual([key for key in lost if not saved.names(key)], [], saved.report)
         return saved, lost

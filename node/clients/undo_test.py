@@ -190,6 +190,8 @@ class UndoTest(unittest.TestCase):
                 self.start(mode, kind=WithValuesInMemory)
                 self.set_memory_max(32)
                 revision = self.put('a', 'good')
+                self.assertIn('also pass --max_size', self.servers.run(
+                    'retention', '--max_age=72h', f'--addr=127.0.0.1:{self.servers.base}').stderr)
                 self.servers.operate('retention', '--max_size=1GiB')
                 self.put('a', 'bad')
                 write = f'SET busy {"v" * 100_000}\n'

@@ -108,6 +108,11 @@ class StoppedNodePages final : public BackupPages {
     return !node_.findings.missing.empty() ||
            !node_.findings.uncertain_keys.empty() || node_.store.is_restoring();
   }
+  std::string WhyStale() const override {
+    return node_.config.members_size() > 1 ? "it holds only those that had "
+                                             "reached this node when it stopped"
+                                           : "";
+  }
 
  private:
   absl::Status Begin() const {
@@ -121,10 +126,6 @@ class StoppedNodePages final : public BackupPages {
           "; use another node, or save what is intact with --skip_damaged"));
     }
     if (is_restoring) ReportToStderr(kPartialBackupWarning);
-    if (node_.config.members_size() > 1)
-      ReportToStderr(
-          "The backup holds only the writes that had reached this node when it "
-          "stopped.");
     return absl::OkStatus();
   }
 

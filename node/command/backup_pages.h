@@ -29,7 +29,7 @@ class BackupPages {
   virtual std::string Signature() { return ""; }
   // Whether data may be missing, other than the keys that pages name.
   virtual bool HasLostData() const { return false; }
-  // After the first page. Empty unless a running node may lack acknowledged writes.
+  // After the first page. Empty unless the node may lack acknowledged writes.
   virtual std::string WhyStale() const { return ""; }
 };
 

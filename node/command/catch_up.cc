@@ -12,6 +12,7 @@
 #include "core/membership/node_names.h"
 #include "core/modes.h"
 #include "core/node_set.h"
+#include "net/event_loop.h"
 #include "node/command/node_lines.h"
 
 namespace distdb {
@@ -46,6 +47,7 @@ struct Survey {
     return nodes;
   }
 
+  Time asked_at = EventLoop::ReadClock();
   std::vector<NodeLine> lines;
   NodeLine own;
 };
@@ -75,18 +77,25 @@ std::string WhyBehind(const NodeLine& own, const Survey& goal) {
       " is still catching up; retry, or choose another node with --addr");
 }
 
-std::string WhyCutOff(const Survey& survey, const ModeRow& mode) {
+// A node that was cut off a moment ago does not know it yet. So a peer counts only if the node has
+// heard from it since `began`, or if it is among those that the command has `asked` itself.
+std::string WhyCutOff(const Survey& survey, const ModeRow& mode, Time began,
+                      NodeSet asked) {
+  const int64_t waited_ms = (survey.asked_at - began) / kMillisecond;
   const NodeSet absent = survey.Where([&](const NodeLine& line) {
     return !line.up || line.suspected ||
+           (line.silent_ms > waited_ms &&
+            !asked.Contains(NodeId(line.id - 1))) ||
            (line.lacks_data && !mode.IsBestEffort());
   });
   const int nodes = static_cast<int>(survey.lines.size());
   if (absent.empty() || (!mode.IsBestEffort() &&
                          nodes - absent.size() >= mode.nodes_needed(nodes)))
     return "";
-  return absl::StrCat("node ", survey.own.id, " cannot reach ",
-                      membership::Names(absent),
-                      "; retry when they are connected and have their data");
+  return absl::StrCat("node ", survey.own.id, " cannot confirm its data: ",
+                      membership::NamesAre(absent),
+                      " unreachable or without data; retry when they are "
+                      "connected and have recovered");
 }
 
 }  // namespace
@@ -95,21 +104,13 @@ std::string CatchUp(DatabaseClient& client) {
   const ModeRow* const mode =
       FindMode(ValueInStatus(client.Status().value_or(""), "mode"));
   if (mode == nullptr || (mode->commands & kMayTransact) != 0) return "";
-  // A node that has just started is still connecting.
-  PollBriefly([&] { return WhyCutOff(Survey(client), *mode).empty(); });
-  Survey goal(client);
-  const int faults =
-      mode->Liars(std::max<int>(static_cast<int>(goal.lines.size()), 1));
-  if (HoldsLastCopy(client)) {
-    return absl::StrCat("the peers of node ", goal.own.id,
-                        " have lost data; back up one of them too, if they "
-                        "have taken writes since");
-  }
+  const Time began = EventLoop::ReadClock();
+  NodeSet asked;
+  std::vector<NodeLine> own_lines;
   std::vector<std::pair<Endpoint, DatabaseClient>> others;
   for (const Endpoint& address : client.OtherNodes()) {
     absl::StatusOr<DatabaseClient> other = client.ConnectTo(address, kSecond);
     if (!other.ok()) continue;
-    // A node that was cut off a moment ago does not know it yet.
     const NodeLine line = Survey(*other).own;
     if (!line.asked) continue;
     if (HoldsLastCopy(*other)) {
@@ -118,9 +119,23 @@ std::string CatchUp(DatabaseClient& client) {
           " reports data that its peers have lost; back it up with --addr=",
           ToString(address));
     }
-    goal.lines.push_back(line);
+    asked.Insert(NodeId(line.id - 1));
+    own_lines.push_back(line);
     others.emplace_back(address, *std::move(other));
   }
+  // A node that has just started is still connecting.
+  PollBriefly(
+      [&] { return WhyCutOff(Survey(client), *mode, began, asked).empty(); });
+  Survey goal(client);
+  const int faults =
+      mode->Liars(std::max<int>(static_cast<int>(goal.lines.size()), 1));
+  if (HoldsLastCopy(client)) {
+    return absl::StrCat("the peers of node ", goal.own.id,
+                        " have lost data; back up one of them too, if they "
+                        "have taken writes since");
+  }
+  if (goal.own.asked) asked.Insert(NodeId(goal.own.id - 1));
+  goal.lines.insert(goal.lines.end(), own_lines.begin(), own_lines.end());
   const auto has_caught_up = [&](DatabaseClient& node) {
     const NodeLine own = Survey(node).own;
     return own.asked && WhyBehind(own, goal).empty();
@@ -136,7 +151,7 @@ std::string CatchUp(DatabaseClient& client) {
   const Survey now(client);
   if (!now.own.asked) return "the node did not report its progress; retry";
   const std::string behind = WhyBehind(now.own, goal);
-  return behind.empty() ? WhyCutOff(now, *mode) : behind;
+  return behind.empty() ? WhyCutOff(now, *mode, began, asked) : behind;
 }
 
 std::string AwaitReplication(DatabaseClient& client) {

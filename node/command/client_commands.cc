@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
@@ -250,6 +251,16 @@ int RunGet(const std::vector<std::string>& arguments) {
       });
 }
 
+static bool RaisesOnlyTheAge(absl::string_view retention) {
+  const auto age = absl::GetFlag(FLAGS_max_age);
+  int64_t seconds = 0;
+  return age.has_value() && !absl::GetFlag(FLAGS_max_size).has_value() &&
+         ValueInStatus(retention, "follows_memory") == "yes" &&
+         absl::SimpleAtoi(ValueInStatus(retention, "max_age_seconds"),
+                          &seconds) &&
+         *age > absl::Seconds(seconds);
+}
+
 std::vector<absl::string_view> RetentionFlags() {
   return WithDataFlags({"max_size", "max_age"});
 }
@@ -266,8 +277,14 @@ int RunRetention(const std::vector<std::string>& /*arguments*/) {
       [&](DatabaseClient& client,
           const DatabaseClient::Freshness&) -> absl::StatusOr<int> {
         // A read makes the node catch up: it might not know yet that the history has begun.
-        if (!words.empty()) client.KeyCount().IgnoreError();
-        absl::StatusOr<std::string> text = client.Retention(words);
+        absl::StatusOr<std::string> text = client.Retention({});
+        if (text.ok() && RaisesOnlyTheAge(*text)) {
+          return absl::InvalidArgumentError(
+              "the size limit follows the smallest node's memory, and may "
+              "compact much younger history; also pass --max_size, which may "
+              "be 0 to accept that");
+        }
+        if (text.ok() && !words.empty()) text = client.Retention(words);
         if (text.ok() && !words.empty()) text = client.Retention({});
         if (!text.ok()) return text.status();
         PrintLine(*text);

@@ -435,15 +435,9 @@ int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
   if (listing.members.contains(id))
     AwaitEnd(RelocateListing(dir, listing).members.at(id));
   std::fprintf(stderr, "Node %u was removed.\n", id);
-  if (!dir.empty()) {
-    // Its machine may never have come.
-    DropDraft(dir, id);
-    EndAwaiting(dir, id);
-  } else {
-    Warn(absl::StrCat(
-        "commands with --dir go on asking that machine until you delete node-",
-        id, ".textproto from the cluster directory"));
-  }
+  // Its machine may never have come.
+  DropDraft(dir, id);
+  EndAwaiting(dir, id);
   return kExitDone;
 }
 
@@ -480,11 +474,6 @@ int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
 
 int ReplaceOrAdd(DatabaseClient& client, const std::string& dir, uint32_t id,
                  const ClusterListing& listing) {
-  if (dir.empty()) {
-    return Fail(
-        kExitBadUsage,
-        "--dir is missing; pass the directory that `distdb init` wrote");
-  }
   const absl::StatusOr<UniqueFd> lock = LockForNewNode(dir);
   if (!lock.ok()) return Fail(kExitBadUsage, lock.status());
   const absl::StatusOr<NodeConfig> config = AnyConfigIn(dir);
@@ -576,6 +565,12 @@ int RunMembers(const std::vector<std::string>& arguments) {
     const absl::StatusOr<uint32_t> number = ReadNumber(arguments, 1);
     if (!number.ok()) return Fail(kExitBadUsage, number.status());
     id = *number;
+  }
+  // A directory that misses a removal would let later commands ask the removed machine.
+  if (!verb.empty() && dir.empty()) {
+    return Fail(kExitBadUsage,
+                "--dir is missing; pass the directory that `distdb init` "
+                "wrote, or one with the nodes' configuration files");
   }
   if (verb == "cancel" && (arguments.size() > 1 || !IsLeaderlessByFiles(dir))) {
     return Fail(kExitBadUsage,

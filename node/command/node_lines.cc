@@ -21,6 +21,9 @@ bool ParseLine(absl::string_view text, NodeLine& line) {
   for (absl::string_view word : words) {
     if (word == "suspected=yes") line.suspected = true;
     if (word == "(asked)") line.asked = true;
+    if (absl::ConsumePrefix(&word, "silent=") &&
+        !absl::SimpleAtoi(absl::StripSuffix(word, "ms"), &line.silent_ms))
+      return false;
     if (absl::ConsumePrefix(&word, "filling=")) {
       line.lacks_data = true;
       absl::ConsumeSuffix(&word, "%");

@@ -40,13 +40,14 @@ ABSL_FLAG(bool, force, false,
           "those not in the file.");
 ABSL_FLAG(bool, exceed_memory_max, false,
           "Try a restore that may exceed a node's memory_max by up to 25%.");
+ABSL_FLAG(bool, activate_users, false,
+          "Import the backup's users although the cluster has keys and users "
+          "of its own, or although it requires authentication and "
+          "`auth enable` was not in force in the source.");
 ABSL_FLAG(
-    bool, activate_users, false,
-    "Give the backup's users access to a cluster that requires authentication, "
-    "although `auth enable` was not in force in the source.");
-ABSL_FLAG(bool, allow_unauthenticated, false,
-          "Restore data that required authentication into an open cluster that "
-          "cannot import its users.");
+    bool, allow_unauthenticated, false,
+    "Restore a backup with `auth enable` in force into an open cluster that "
+    "cannot import its users.");
 ABSL_FLAG(bool, dry_run, false,
           "Check the file, and write nothing. With --dir or --addr, also "
           "check that an empty cluster can take it, or with --force any.");
@@ -244,10 +245,10 @@ int RestoreInto(DatabaseClient& client, VerifiedBackup& backup) {
     int closed = 0;
     const absl::StatusOr<bool> is_open = IsAnyOpen(client, closed);
     if (!is_open.ok()) return Fail(kExitFailed, is_open.status());
-    holds = AdmitUsers(
-        {*status, *is_open, closed, absl::GetFlag(FLAGS_allow_unauthenticated),
-         absl::GetFlag(FLAGS_activate_users)},
-        demands.users, ReportToStderr);
+    holds = AdmitUsers({*status, *is_open, closed, *keys > 0,
+                        absl::GetFlag(FLAGS_allow_unauthenticated),
+                        absl::GetFlag(FLAGS_activate_users)},
+                       demands.users, ReportToStderr);
     demands.replaces_users = *is_open && demands.users.is_enabled();
   }
   if (!holds.ok()) return Fail(kExitBadUsage, holds);

@@ -22,10 +22,17 @@ std::string EncodedFields(const auto& value) {
 }
 
 // Empty if it can have them.
-std::string WhyNoReplicatedUsers(absl::string_view status) {
+std::string WhyNoReplicatedUsers(const RestoreTarget& target) {
+  const absl::string_view status = target.status;
   if (!HasOrderedLog(status))
     return absl::StrCat("mode ", ValueInStatus(status, "mode"));
-  return HasGrants(status) ? "a cluster with grants" : "";
+  if (HasGrants(status)) return "a cluster with grants";
+  // A merge would bring back revoked passwords, or give access to users that anybody has added.
+  const bool has_users = !ValueInStatus(status, "replicated_users").empty();
+  return target.has_keys && has_users && !target.may_activate_users
+             ? "a cluster with keys and users of its own, without "
+               "--activate_users,"
+             : "";
 }
 
 }  // namespace
@@ -45,7 +52,7 @@ absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
   std::vector<std::string> names;
   for (const auto& [name, account] : users.users())
     names.push_back(QuotedName(name));
-  const std::string why = WhyNoReplicatedUsers(target.status);
+  const std::string why = WhyNoReplicatedUsers(target);
   if (why.empty()) {
     std::vector<std::string> without_password;
     for (const auto& [name, account] : users.users()) {
@@ -77,7 +84,7 @@ absl::Status AdmitUsers(const RestoreTarget& target, AuthTable& users,
         "--allow_unauthenticated"));
   }
   report(absl::StrCat("users and roles are not restored, since ", why,
-                      " has only the users of its configuration files"));
+                      " cannot import them"));
   ReportNames(report, "skipped users", names);
   if (opens)
     report(

@@ -22,6 +22,7 @@ struct RestoreTarget {
   std::string status;
   bool is_open = false;  // It serves clients that have not authenticated.
   int closed_nodes = 0;  // Those that were seen not to.
+  bool has_keys = false;
   // What the operator has accepted.
   bool may_be_open = false;
   bool may_activate_users = false;

@@ -160,6 +160,10 @@ int RunDemo(const std::vector<std::string>&) {
   const absl::StatusOr<NarratorOptions> log = ReadLogFlags();
   if (!log.ok()) return Fail(kExitBadUsage, log.status());
   options.insecure = absl::GetFlag(FLAGS_insecure);
+  if (options.insecure && flags->mode != BRACHA && flags->mode != BROADCAST)
+    return Fail(kExitBadUsage,
+                "--insecure needs --mode=bracha or --mode=broadcast; the other "
+                "modes need the keys of the nodes");
   if (!flags->endpoint_hosts.empty())
     return Fail(
         kExitBadUsage,

@@ -59,8 +59,9 @@ TEST_P(AllModesTest, WhatIsPutAtOneNodeIsReadAtAnother) {
                                              : "\"count\":\"1\""));
   EXPECT_THAT(Post(2, "/v3/kv/deleterange", all),
               HasSubstr("\"deleted\":\"1\""));
-  EXPECT_THAT(Post(2, "/v3/maintenance/snapshot", "{}"),
-              HasSubstr("\"blob\":"));
+  EXPECT_THAT(
+      Post(2, "/v3/maintenance/snapshot", "{}"),
+      HasSubstr(GetParam() == BRACHA ? "`distdb backup`" : "\"blob\":"));
   EXPECT_THAT(Post(2, "/v3/maintenance/downgrade", "{}"),
               StartsWith("HTTP/1.1 501 "));
   EXPECT_THAT(Post(2, "/v3/kv/put", std::string(5'000'000, ' ')),

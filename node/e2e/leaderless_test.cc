@@ -104,7 +104,7 @@ TEST(LeaderlessTest, ABackupOrRestoreAtANodeThatIsCutOffSaysSo) {
     cluster.Kill(2);
     const Finished alone = RunDistdb({"backup", files.path() + "/alone", dir});
     EXPECT_EQ(alone.exit, (ChildExit{1, 0}));
-    EXPECT_THAT(alone.err, HasSubstr("node 1 cannot reach node 2"));
+    EXPECT_THAT(alone.err, HasSubstr("node 2 is unreachable"));
     if (mode == BRACHA) continue;  // It refuses writes.
     EXPECT_THAT(
         RunDistdb({"restore", files.path() + "/whole", dir, "--force"}).err,

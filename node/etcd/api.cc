@@ -482,9 +482,13 @@ void EtcdApi::AwaitFreshSnapshot(StreamId id) {
     if (const absl::Status begun = BeginSnapshot(id); !begun.ok())
       Finish(id, begun);
   };
-  // Without a total order there is no barrier, but a node knows when it is cut off.
-  if (!backend_.replica().HasLog())
-    return options_.has_quorum() ? begin() : Finish(id, SnapshotMayBeStale());
+  if (!backend_.replica().HasLog()) {
+    return Finish(
+        id,
+        absl::FailedPreconditionError(
+            "in this mode a node cannot confirm that it has all acknowledged "
+            "writes; use `distdb backup`, which compares the nodes"));
+  }
   service_.gate().Read(
       id, {.timeout = kSnapshotBarrierTimeout, .allowed = kOfBackup.allowed},
       [begin](const StoreView&) { begin(); },

@@ -100,8 +100,6 @@ class EtcdApi : private service::Host {
     std::function<absl::Status()> check_stale_read = [] {
       return absl::OkStatus();
     };
-    // Whether enough nodes are connected for a write to commit.
-    std::function<bool()> has_quorum = [] { return true; };
     std::function<Time()> clock = EventLoop::ReadClock;
     std::function<uint64_t()> term;
     // See service::Host.

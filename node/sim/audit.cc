@@ -258,7 +258,7 @@ class Audit {
   absl::Status BackUpDirectory(const std::string& file) {
     std::filesystem::copy(node_.data_dir(), file + ".data");
     const host::Process& command = cluster_.StartLocalCommand(
-        {"backup", file, "--data_dir=" + file + ".data",
+        {"backup", file, "--stale", "--data_dir=" + file + ".data",
          "--config=" + node_.dir + "/node.textproto"});
     host_.AwaitEnd(command);
     return command.status == 0 ? absl::OkStatus()
@@ -267,8 +267,9 @@ class Audit {
 
   absl::Status CompareBackup() {
     const std::string file = absl::StrCat("copy-", story_.NewNumber());
-    const bool is_offline =
-        dice_.For("copy").OneIn(2) && !plan_.Has(Act::kCorruption);
+    const bool is_offline = (dice_.For("copy").OneIn(2) || !plan_.has_log()) &&
+                            !plan_.Has(Act::kCorruption);
+    if (!is_offline && !plan_.has_log()) return absl::OkStatus();
     if (absl::Status saved =
             is_offline ? BackUpDirectory(file) : SaveSnapshot(file);
         !saved.ok())

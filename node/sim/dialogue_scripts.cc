@@ -114,7 +114,7 @@ http GET /metrics => ~ etcd_server_has_leader 1 ~
 )script";
 
 const char kRetentionScript[] = R"script(
-distdb retention --max_age=30h => ~ max_age_seconds: 108000 oldest_revision: @compacted
+distdb retention --max_age=30h --max_size=0 => ~ max_age_seconds: 108000 oldest_revision: @compacted
   revision: @revision exit 0
 )script";
 

@@ -168,13 +168,13 @@ TEST_F(OrderedMembersTest, AnotherKeyTakesThePlaceOfOneThatIsLost) {
         HasSubstr(
             id == 1 ? "node-1.textproto has an admin_key that does not match"
                     : absl::StrCat("node ", id, " has a different admin_key")));
-    // Who overrules that is told so. Without --dir nothing is signed, and nothing changes.
+    // Who overrules that is told so. Without admin.pem nothing changes.
     if (id > 1) {
-      EXPECT_THAT(
-          Run({"members", "add", "--yes", "--addr=" + ToString(EndpointOf(1))})
-              .err,
-          HasSubstr(
-              absl::StrCat("proceeding because of --yes, although node ", id)));
+      EXPECT_THAT(Run({"members", "add", "--yes", "--dir=" + Path("empty"),
+                       "--addr=" + ToString(EndpointOf(1))})
+                      .err,
+                  HasSubstr(absl::StrCat(
+                      "proceeding because of --yes, although node ", id)));
     }
     PutKeyInConfig(id, lost, drawn);
     Kill(id);
@@ -218,8 +218,8 @@ TEST_F(OrderedMembersTest, OnlyTheOperatorsKeyChangesThem) {
   EXPECT_TRUE(load.AwaitAnswered(100));
   const Finished unsigned_one =
       Run({"members", "remove", "1", "--addr=" + ToString(EndpointOf(2))});
-  EXPECT_EQ(unsigned_one.exit.code, 1);
-  EXPECT_THAT(unsigned_one.err, HasSubstr("must be signed with the admin.pem"));
+  EXPECT_EQ(unsigned_one.exit.code, 2);
+  EXPECT_THAT(unsigned_one.err, HasSubstr("--dir is missing"));
   const std::string pem = dir_.path() + "/cluster/admin.pem";
   std::filesystem::rename(pem, pem + ".right");
   ASSERT_EQ(Run({"key", pem}).exit.code, 0);
