@@ -99,7 +99,6 @@ absl::Status CheckDurations(const Config& config) {
       {"resend_interval_max", config.resend_interval_max, 1, kDurationMax},
       {"watermark_interval", config.watermark_interval, 1, kDurationMax},
       {"request_timeout", config.request_timeout, 1, kDurationMax},
-      {"founding_wait", config.founding_wait, 0, kDurationMax},
   });
   if (!status.ok()) return status;
   status = CheckRanges<Duration>({

@@ -129,9 +129,6 @@ struct Config {
   // In mode ordered, for a machine that is not among `members`: the number of the configuration
   // whose voters those are, if its files say. It adopts no earlier one.
   uint32_t joins_from = 0;
-  // In mode ordered: how long a voter with an empty disk waits for the answers of all others,
-  // before it founds the cluster with a quorum of them. At most a day.
-  Duration founding_wait = 0;
   // Not owned; outlives the replica. Null: stored values are kept in memory.
   ValueLog* value_log = nullptr;
   // In modes bracha and broadcast, after a membership change (epoch/README.md): every stream begins

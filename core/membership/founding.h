@@ -12,6 +12,9 @@
 // before it has recovered waits again. At most n − f − 1 voters are therefore recovering at once,
 // which is too few to found a cluster: raft needs all voters for that, and ordered n − f.
 //
+// A voter that has never started still has its permission when the others lose their disks. So a
+// permitted node founds only beside a majority of the voters, and two majorities intersect.
+//
 // A machine that joins, or enters a later epoch, founds nothing. It starts in kRecovering.
 
 #ifndef DISTDB_CORE_MEMBERSHIP_FOUNDING_H_
@@ -19,11 +22,11 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstdint>
 #include <map>
 #include <vector>
 
 #include "core/check.h"
+#include "core/founding_state.h"
 #include "core/node_set.h"
 #include "core/types.h"
 
@@ -31,12 +34,23 @@ namespace distdb::membership {
 
 class Founding {
  public:
-  enum class State : uint8_t { kWaiting, kFounding, kRecovering, kHasData };
+  using State = FoundingState;
+
+  struct Voters {
+    NodeSet all;
+    int liars = 0;  // How many of them may be Byzantine.
+
+    bool HasWeakQuorum(NodeSet nodes) const {
+      return (nodes & all).size() > liars;
+    }
+  };
 
   struct Start {
     bool has_records = false;
     // An earlier process started without data, and had not recovered when it ended.
     bool was_recovering = false;
+    // An earlier process had the permission, and had not finished founding when it ended.
+    bool was_founding = false;
     bool has_permission = false;
     // Whether the protocol would found a cluster with this node, if all voters were empty.
     bool could_found = true;
@@ -59,21 +73,30 @@ class Founding {
     state_ = State::kFounding;
   }
 
-  // What a peer reports. One whose link is down has no data. `needed` is f + 1 of the `voters`.
-  // In the leaderless modes, `delivered` has its watermark for each origin.
-  void NotePeer(NodeId peer, bool has_data, NodeSet voters, int needed,
+  // What a peer reports. One whose link is down counts as waiting. In the leaderless modes,
+  // `delivered` has its watermark for each origin.
+  void NotePeer(NodeId peer, State state, const Voters& voters,
                 const std::vector<Seq>& delivered = {}) {
+    const bool has_data = state == State::kHasData;
     // Later reports would be a moving target under load.
     if (has_data && !with_data_.Contains(peer)) targets_[peer] = delivered;
     with_data_ = has_data ? with_data_.With(peer) : with_data_.Without(peer);
-    if (is_waiting() && (with_data_ & voters).size() >= needed)
+    permitted_ = state == State::kFounding ? permitted_.With(peer)
+                                           : permitted_.Without(peer);
+    if (is_waiting() && voters.HasWeakQuorum(with_data_))
       state_ = State::kRecovering;
+  }
+
+  // Whether this node is permitted, but can neither found the cluster nor fetch its data yet.
+  bool LacksFounders(const Voters& voters) const {
+    const int founders = ((permitted_ | with_data_) & voters.all).size() + 1;
+    return state_ == State::kFounding && 2 * founders <= voters.all.size() &&
+           !voters.HasWeakQuorum(with_data_);
   }
 
   // Whether f + 1 voters have reported more than `delivered`, and this node has not caught up with
   // f + 1 others instead. A recovery whose source fails halfway is therefore not complete.
-  bool IsBehind(const std::vector<Seq>& delivered, NodeSet voters,
-                int needed) const {
+  bool IsBehind(const std::vector<Seq>& delivered, const Voters& voters) const {
     NodeSet ahead;
     for (const auto& [peer, target] : targets_) {
       for (size_t i = 0; i < std::min(target.size(), delivered.size()); ++i) {
@@ -82,8 +105,7 @@ class Founding {
     }
     const NodeSet reached =
         with_data_.Where([&](NodeId peer) { return !ahead.Contains(peer); });
-    return (ahead & voters).size() >= needed &&
-           (reached & voters).size() < needed;
+    return voters.HasWeakQuorum(ahead) && !voters.HasWeakQuorum(reached);
   }
 
   void NoteHasData() {
@@ -93,8 +115,10 @@ class Founding {
 
  private:
   static State StateAt(const Start& start) {
-    if (start.has_records && !start.was_recovering) return State::kHasData;
+    if (start.has_records && !start.was_recovering && !start.was_founding)
+      return State::kHasData;
     if (!start.could_found) return State::kRecovering;
+    if (start.was_founding && start.has_records) return State::kFounding;
     return start.has_permission && !start.has_records ? State::kFounding
                                                       : State::kWaiting;
   }
@@ -102,6 +126,7 @@ class Founding {
   State state_;
   bool has_records_;
   NodeSet with_data_;
+  NodeSet permitted_;
   // What each peer had delivered when it last began to report data.
   std::map<NodeId, std::vector<Seq>> targets_;
 };

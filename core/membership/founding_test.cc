@@ -11,8 +11,6 @@
 namespace distdb::membership {
 namespace {
 
-using FoundingState = Founding::State;
-
 TEST(FoundingTest, AnEmptyNodeRunsOnlyWithPermission) {
   EXPECT_EQ(Founding({.has_permission = true}).state(),
             FoundingState::kFounding);
@@ -43,36 +41,70 @@ TEST(FoundingTest, AJoiningMachineRunsButServesNoEmptyStore) {
 TEST(FoundingTest, OnlyVotersThatHaveDataAtTheSameTimeCount) {
   const NodeSet voters = NodeSet::FirstN(4);
   Founding empty({});
-  empty.NotePeer(NodeId(1), /*has_data=*/true, voters, 2);
-  empty.NotePeer(NodeId(4), /*has_data=*/true, voters, 2);
-  empty.NotePeer(NodeId(1), /*has_data=*/false, voters, 2);
-  empty.NotePeer(NodeId(2), /*has_data=*/true, voters, 2);
+  empty.NotePeer(NodeId(1), FoundingState::kHasData, {voters, 1});
+  empty.NotePeer(NodeId(4), FoundingState::kHasData, {voters, 1});
+  empty.NotePeer(NodeId(1), FoundingState::kWaiting, {voters, 1});
+  empty.NotePeer(NodeId(2), FoundingState::kHasData, {voters, 1});
   EXPECT_TRUE(empty.is_waiting());
-  empty.NotePeer(NodeId(3), /*has_data=*/true, voters, 2);
+  empty.NotePeer(NodeId(3), FoundingState::kHasData, {voters, 1});
   EXPECT_EQ(empty.state(), FoundingState::kRecovering);
 }
 
 TEST(FoundingTest, ARecoveryIsIncompleteWhileItLacksWhatItsSourceReported) {
   const NodeSet voters = NodeSet::FirstN(3);
   Founding empty({});
-  empty.NotePeer(NodeId(1), /*has_data=*/true, voters, 1, {Seq(0), Seq(9)});
-  empty.NotePeer(NodeId(1), /*has_data=*/true, voters, 1, {Seq(0), Seq(20)});
-  EXPECT_FALSE(empty.IsBehind({Seq(0), Seq(9)}, voters, 1));
-  empty.NotePeer(NodeId(1), /*has_data=*/false, voters, 1);
-  EXPECT_TRUE(empty.IsBehind({Seq(5), Seq(8)}, voters, 1));
-  empty.NotePeer(NodeId(2), /*has_data=*/true, voters, 1, {Seq(0), Seq(8)});
-  EXPECT_FALSE(empty.IsBehind({Seq(5), Seq(8)}, voters, 1));
+  empty.NotePeer(NodeId(1), FoundingState::kHasData, {voters, 0},
+                 {Seq(0), Seq(9)});
+  empty.NotePeer(NodeId(1), FoundingState::kHasData, {voters, 0},
+                 {Seq(0), Seq(20)});
+  EXPECT_FALSE(empty.IsBehind({Seq(0), Seq(9)}, {voters, 0}));
+  empty.NotePeer(NodeId(1), FoundingState::kWaiting, {voters, 0});
+  EXPECT_TRUE(empty.IsBehind({Seq(5), Seq(8)}, {voters, 0}));
+  empty.NotePeer(NodeId(2), FoundingState::kHasData, {voters, 0},
+                 {Seq(0), Seq(8)});
+  EXPECT_FALSE(empty.IsBehind({Seq(5), Seq(8)}, {voters, 0}));
 }
 
 TEST(FoundingTest, AByzantineReportNeitherDelaysNorEndsARecovery) {
   const NodeSet voters = NodeSet::FirstN(4);
   for (const Seq lie : {Seq(0), Seq(1000)}) {
     Founding empty({});
-    empty.NotePeer(NodeId(1), /*has_data=*/true, voters, 2, {lie});
-    empty.NotePeer(NodeId(2), /*has_data=*/true, voters, 2, {Seq(9)});
-    empty.NotePeer(NodeId(3), /*has_data=*/true, voters, 2, {Seq(9)});
-    EXPECT_TRUE(empty.IsBehind({Seq(8)}, voters, 2));
-    EXPECT_FALSE(empty.IsBehind({Seq(9)}, voters, 2));
+    empty.NotePeer(NodeId(1), FoundingState::kHasData, {voters, 1}, {lie});
+    empty.NotePeer(NodeId(2), FoundingState::kHasData, {voters, 1}, {Seq(9)});
+    empty.NotePeer(NodeId(3), FoundingState::kHasData, {voters, 1}, {Seq(9)});
+    EXPECT_TRUE(empty.IsBehind({Seq(8)}, {voters, 1}));
+    EXPECT_FALSE(empty.IsBehind({Seq(9)}, {voters, 1}));
+  }
+}
+
+TEST(FoundingTest, AnInterruptedFoundingGoesOnAfterARestart) {
+  EXPECT_EQ(Founding({.has_records = true, .was_founding = true}).state(),
+            FoundingState::kFounding);
+  EXPECT_TRUE(Founding({.was_founding = true}).is_waiting());
+}
+
+TEST(FoundingTest, TheVotersThatNeverStartedFoundNothingAfterTheRest) {
+  for (int n = 1; n <= 10; ++n) {
+    for (const int liars : {0, (n - 1) / 3}) {
+      const Founding::Voters voters = {NodeSet::FirstN(n), liars};
+      const auto lacks_founders = [&](int permitted, FoundingState rest) {
+        Founding node({.has_permission = true});
+        for (const NodeId peer : voters.all.Without(NodeId(0))) {
+          const bool is_permitted = NodeSet::FirstN(permitted).Contains(peer);
+          node.NotePeer(peer, is_permitted ? FoundingState::kFounding : rest,
+                        voters);
+        }
+        return node.LacksFounders(voters);
+      };
+      EXPECT_FALSE(lacks_founders(n - liars, FoundingState::kWaiting));
+      EXPECT_FALSE(lacks_founders(1, FoundingState::kHasData));
+      for (int first = 1; first < n; ++first) {
+        for (const FoundingState rest :
+             {FoundingState::kWaiting, FoundingState::kRecovering})
+          EXPECT_TRUE(lacks_founders(first, rest) ||
+                      lacks_founders(n - first, rest));
+      }
+    }
   }
 }
 
@@ -95,7 +127,7 @@ TEST(FoundingTest, NoOrderOfLostDisksRunsEnoughEmptyVotersToFound) {
         } else if (random() % 2 == 0) {
           node = Founding({});
           for (const NodeId peer : in(FoundingState::kHasData))
-            node.NotePeer(peer, /*has_data=*/true, voters, f + 1);
+            node.NotePeer(peer, FoundingState::kHasData, {voters, f});
         }
         ASSERT_LT(in(FoundingState::kRecovering).size(), size - f);
       }

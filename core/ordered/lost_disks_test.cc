@@ -23,13 +23,10 @@ using ::distdb::testing::ChangingCluster;
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
 
-constexpr Duration kFoundingWait = 3 * kSecond;
-
 Cluster::Tweak WithFormat(uint32_t format) {
   return [format](Config& config) {
     config.mode = Mode::kOrdered;
     config.entry_format = format;
-    config.founding_wait = kFoundingWait;
     config.snapshot_log_bytes = 3'000;
   };
 }
@@ -216,9 +213,11 @@ TEST_P(FoundersTest, WipedVotersFoundNothingBesideASurvivor) {
       ASSERT_TRUE(Commits(cluster, nodes - 1, "old"));
     for (int node = 0; node < nodes - 1; ++node) Wipe(cluster, node);
     cluster.Crash(nodes - 1);
-    for (int node = 0; node < nodes - 1; ++node) cluster.Restart(node);
-    cluster.Run(kFoundingWait - kSecond);
     cluster.Restart(nodes - 1);
+    for (int node = 0; node < nodes - 1; ++node) {
+      cluster.Restart(node);
+      cluster.Run(kSecond);
+    }
     cluster.Run(60 * kSecond);
     for (int node = 0; node < nodes - 1; ++node)
       EXPECT_EQ(EngineAt(cluster, node).log().last(), 0u);
@@ -235,7 +234,7 @@ TEST_P(FoundersTest, ASurvivorThatComesLateStopsThemAndKeepsItsData) {
   for (const int node : {0, 1, 2}) Wipe(cluster, node);
   cluster.Crash(3);
   for (const int node : {0, 1, 2}) cluster.Restart(node);
-  cluster.Run(2 * kFoundingWait);
+  cluster.Run(5 * kSecond);
   // Their checkpoints are ahead of the survivor's log.
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(Commits(cluster, 0, "new"));
   cluster.Crash(0);
@@ -288,7 +287,7 @@ TEST_P(FoundersTest, NoVoterBlocksOrStopsANewCluster) {
     }
     cluster.Run(time);
   };
-  show_all(kFoundingWait + kSecond);
+  show_all(kSecond);
   EXPECT_TRUE(Commits(cluster, 0));
   ASSERT_GE(certificates.size(), 6u);
   for (const int node : {0, 1, 2}) {
@@ -313,15 +312,11 @@ TEST_P(FoundersTest, TheCertificateOfALostDiskDoesNotHarmItsSuccessor) {
   }
 }
 
-TEST_P(FoundersTest, FoundersWaitOnlyIfOneIsMissing) {
+TEST_P(FoundersTest, AQuorumOfFoundersDoesNotWaitForTheRest) {
   Cluster cluster(4, WithFormat(GetParam()));
-  cluster.Run(10 * kMillisecond);
-  EXPECT_TRUE(EngineAt(cluster, 0).CanVote());
   for (int node = 0; node < 4; ++node) Wipe(cluster, node);
   for (int node = 0; node < 3; ++node) cluster.Restart(node);
-  cluster.Run(kFoundingWait - 200 * kMillisecond);
-  EXPECT_FALSE(EngineAt(cluster, 0).CanVote());
-  cluster.Run(400 * kMillisecond);
+  cluster.Run(10 * kMillisecond);
   EXPECT_TRUE(EngineAt(cluster, 0).CanVote());
 }
 

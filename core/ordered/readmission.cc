@@ -139,11 +139,6 @@ void Readmission::HandleKnow(NodeId from, const Know& know, Effects& effects) {
 bool Readmission::IsNew() const {
   if (certificates_.has_past()) return false;
   const Duration waited = node_.now - proposals_.waiting_since();
-  // The last one to answer may be the only one that has kept its disk.
-  if (node_.configuration.number() == 0 && new_to_ != node_.OtherVoters() &&
-      waited < node_.config.founding_wait) {
-    return false;
-  }
   const int correct = node_.quorums().nodes - node_.quorums().faults;
   const bool has_waited = (known_by_ | new_to_).size() >= correct &&
                           waited >= 4 * node_.config.resend_interval_max;

@@ -3,8 +3,7 @@
 //
 // A voter that starts with an empty disk asks the others whether they know it:
 //
-//   n − f do not, counting itself     It is new, and votes. A founder first waits for the
-//                                     rest to say the same, up to Config::founding_wait.
+//   n − f do not, counting itself     It is new, and votes.
 //   f + 1 do                          It has lost a disk, and needs readmission.
 //   neither, after a long wait        It is new if n − f others have answered, and n − f,
 //                                     counting itself, know no session of it.

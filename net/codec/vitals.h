@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/founding_state.h"
 #include "core/state_marks.h"
 #include "core/types.h"
 
@@ -36,10 +37,7 @@ struct Vitals {
   // The disk space that its data needs. Set in raft and ordered, if it can read all its values.
   std::optional<uint64_t> data_bytes;
   bool disk_is_on_reserve = false;  // Only deletes and the like still fit.
-  // It has started without data, and has neither founded the cluster nor recovered.
-  bool lacks_data = false;
-  // Its replica does not run yet (core/membership/founding.h).
-  bool is_waiting = false;
+  FoundingState founding = FoundingState::kHasData;
   // In bracha and broadcast: its watermark for each origin.
   std::vector<Seq> delivered;
 

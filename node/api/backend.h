@@ -106,9 +106,6 @@ class Backend {
     return INT64_MAX;
   }
 
-  // Whether the node may answer from its own store, without a quorum.
-  virtual absl::Status CheckStaleRead() const { return absl::OkStatus(); }
-
   // What TIME adds to the clock of this machine, which may be wrong.
   virtual Duration ClockCorrection() const { return 0; }
 

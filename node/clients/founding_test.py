@@ -101,6 +101,8 @@ class FoundingTest(unittest.TestCase):
             self.assertEqual(cluster.status(node)['steps'], 0)
             self.assertRaises(RedisError, cluster.redis(node), 'DISTDB.BACKUP', 0)
             self.assertRaises(RedisError, cluster.redis(node), 'DISTDB.MEMBERS')
+            self.assertRaises(RedisError, cluster.redis(node), 'DISTDB.RETENTION')
+            self.assertNotIn('db0', cluster.redis(node)('INFO', 'keyspace'))
             self.assertIn('distdb found', cluster.last_words(node))
 
     def test_only_the_command_that_init_prints_last_founds_a_cluster_of_hosts(self):
@@ -212,6 +214,7 @@ class FoundingTest(unittest.TestCase):
                 cluster.start_and_link(*cluster.voters)
                 cluster.redis(1)('DISTDB.MEMBERS', 'FOUND')
                 self.expect_waiting(cluster, 2)
+                self.assertIn('repeat an interrupted', cluster.redis(1)('DISTDB.STATUS'))
                 self.assertEqual(cluster.found().returncode, 0)
                 wait_for('a write', lambda: cluster.redis(2)('SET', 'k', 'v'))
 
@@ -228,6 +231,27 @@ class FoundingTest(unittest.TestCase):
                 wait_for('a refusal', lambda: 'distdb found' in cluster.ask(1, 'get', 'k').stderr)
                 (cluster.data / 'node-1/founding').unlink()
                 self.assertIn('was founded before', cluster.found().stderr)
+
+    def test_a_voter_that_never_started_founds_nothing_after_the_others_lost_their_disks(self):
+        for mode in ('ordered', 'bracha', 'broadcast'):
+            with self.subTest(mode), LocalMachines(mode, voters=4) as cluster:
+                for node in (1, 2, 3):
+                    cluster.start(node)
+                    wait_for('its port', lambda node=node: cluster.ask(node, 'nodes').stdout)
+                self.assertEqual(cluster.ask(1, 'put', 'k', 'v').stderr, '')
+                for node in (1, 2, 3):
+                    wait_for('its first record', lambda node=node:
+                             not (cluster.folder / f'etc-{node}/founding').exists())
+                for node in (1, 2, 3):
+                    cluster.kill(node)
+                    shutil.rmtree(cluster.disk(node))
+                for node in cluster.voters:
+                    cluster.start(node)
+                wait_for('all links', lambda: 'nodes_up: 4' in cluster.ask(4, 'status').stdout)
+                for words in (['put', 'k', 'lost'], ['get', 'k'], ['get', 'k', '--stale'], ['list'],
+                              ['backup', f'{cluster.folder}/backup', '--stale']):
+                    self.assertIn('a majority of the voters', cluster.ask(4, *words).stderr, words)
+                self.assertIn('founding: waiting', cluster.ask(1, 'status').stdout)
 
     def test_the_wiped_founder_of_a_grown_cluster_waits_for_the_members_file(self):
         for mode in ('ordered', 'raft'):
@@ -251,6 +275,8 @@ class FoundingTest(unittest.TestCase):
         for mode in VOTERS:
             with self.subTest(mode), Machines(mode, VOTERS[mode] + 1) as cluster:
                 cluster.found_and_write()
+                self.assertIn('--dir is missing',
+                              cluster.run('members', 'remove', '1', *cluster.flags(2)).stderr)
                 cluster.operate('members', 'remove', '1')
                 cluster.kill(1)
                 with socket.create_server((cluster.host(1), cluster.port)) as removed:

@@ -166,7 +166,6 @@ Config CoreConfig(const NodeConfig& config, const Digester* digester) {
   }
   core.raft.heartbeat_interval =
       std::min(core.raft.heartbeat_interval, core.raft.election_timeout / 4);
-  core.founding_wait = 3 * kSecond;
   core.raft.first_wait = core.raft.heartbeat_interval;
   core.bracha = bracha::kProduction;
   if (config.three_phases()) core.bracha.early = bracha::Early::kFollows;

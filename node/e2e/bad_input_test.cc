@@ -364,8 +364,7 @@ class StrangerTest : public ::testing::Test {
   void ExpectStillServing() {
     absl::StatusOr<DatabaseClient> client = cluster_->Connect(1);
     ASSERT_TRUE(client.ok()) << client.status();
-    // Alone and without data, it cannot say whether there is such a key.
-    EXPECT_TRUE(client->Get("k", {.stale = true}).ok());
+    EXPECT_TRUE(client->Status().ok());
   }
 
   TempDir dir_;

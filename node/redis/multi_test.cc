@@ -96,7 +96,7 @@ TEST_F(TransactionTest, ReadsLookAtOneMoment) {
   Send(c, Array({"EXEC"}));
   ASSERT_TRUE(RunUntil([&] { return !backend_.pending.empty(); }));
   // All at once, although an MGET alone asks for fewer at a time.
-  EXPECT_EQ(backend_.pending.size(), 205u);
+  EXPECT_EQ(backend_.pending.size(), 206u);
   answers_ = true;
   const std::string reply = Read(c);
   EXPECT_TRUE(absl::StartsWith(reply, "['1', nil, [nil, ")) << reply;

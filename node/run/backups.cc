@@ -52,7 +52,9 @@ absl::StatusOr<BackupPage> Backups::NextPage(const Store& store,
                                              uint64_t session,
                                              BackupDetail detail,
                                              OnDamage on_damage) {
-  if (local_.founding().may_have_lost_data() || !HasItsData(local_.replica())) {
+  if (absl::Status has_data = gate_.CheckHasData(); !has_data.ok())
+    return has_data;
+  if (!HasItsData(local_.replica())) {
     return absl::UnavailableError(
         "this node is still catching up; use another node");
   }

@@ -26,6 +26,7 @@
 #include "node/config/config.h"
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
+#include "node/run/request_gate.h"
 #include "node/run/unconfirmed_tail.h"
 #include "node/run/user_directory.h"
 #include "node/tell/narrator.h"
@@ -36,10 +37,12 @@ class Backups {
  public:
   // All arguments outlive this object.
   Backups(const NodeConfig& config, const LocalReplica& local,
-          const UnconfirmedTail& tail, const MemberLinks& members,
-          const UserDirectory& users, const EventLoop& loop, Narrator* narrator)
+          const RequestGate& gate, const UnconfirmedTail& tail,
+          const MemberLinks& members, const UserDirectory& users,
+          const EventLoop& loop, Narrator* narrator)
       : config_(config),
         local_(local),
+        gate_(gate),
         tail_(tail),
         members_(members),
         users_(users),
@@ -79,6 +82,7 @@ class Backups {
 
   const NodeConfig& config_;
   const LocalReplica& local_;
+  const RequestGate& gate_;
   const UnconfirmedTail& tail_;
   const MemberLinks& members_;
   const UserDirectory& users_;

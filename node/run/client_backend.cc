@@ -96,11 +96,15 @@ void ClientBackend::Submit(Request asked, flow::Sender sender) {
     admission_.Add(std::move(asked), sender, loop_.now());
     return CollectAdmissionRefusals();
   }
-  if (IsStaleRead(command) || !status_.HasLog()) {
+  // The other reads of a new leaderless cluster wait for its founding, as its writes do.
+  if (IsStaleRead(command) ||
+      (!status_.HasLog() &&
+       local_.founding().state() != FoundingState::kFounding)) {
     if (absl::Status may = request_gate_.CheckStaleRead(); !may.ok())
       return Refuse(client, request, std::move(may));
   }
-  if (peers_.quorum().HopelessAt() != kNever && NeedsPeers(asked.command)) {
+  if (local_.LacksFounders() ||
+      (peers_.quorum().HopelessAt() != kNever && NeedsPeers(asked.command))) {
     return peers_.quorum().Add(std::move(asked), loop_.now());
   }
   local_.driver().Handle(std::move(asked));
@@ -115,7 +119,9 @@ void ClientBackend::AppendValuesOf(const Command& command,
       values.push_back(entry->value.stored());
   };
   if (const Get* const get = std::get_if<Get>(&command)) {
-    if (get->ReadsValue()) append(get->key);
+    if (!get->ReadsValue()) return;
+    append(get->key);
+    for (const std::string& key : get->more_keys) append(key);
   } else if (const auto* const write = std::get_if<Transaction>(&command)) {
     for (const Operation& each : write->operations) {
       if (each.returns_old || each.kind == OperationKind::kGet ||
@@ -265,6 +271,7 @@ void ClientBackend::PassWrites() {
   const Time now = loop_.now();
   peers_.quorum().SetNeeded(NodesNeeded(local_.replica(), peers_.links().Up()),
                             local_.replica().Voters().size());
+  peers_.quorum().set_lacks_founders(local_.LacksFounders());
   peers_.quorum().set_awaited(
       peers_.quorum().HopelessAt() == kNever
           ? NodeSet()
@@ -279,7 +286,8 @@ void ClientBackend::PassWrites() {
     // The usual refusal of a read advises a stale one.
     const absl::Status stale = request_gate_.CheckStaleRead();
     Refuse(request.client, request.request,
-           stale.ok() || IsWrite(request.command)
+           stale.ok() || IsWrite(request.command) ||
+                   !peers_.quorum().awaited().empty()
                ? peers_.quorum().Refusal(request.command)
                : stale);
   }
@@ -288,7 +296,7 @@ void ClientBackend::PassWrites() {
 bool ClientBackend::CanMakeProgress() const {
   // In mode ordered an isolated node stays in its view, and so keeps its leader.
   const std::optional<Leadership> leads = LeadershipOf(local_.replica());
-  return leads.has_value() && leads->leader.has_value() &&
+  return (!leads.has_value() || leads->leader.has_value()) &&
          peers_.quorum().HopelessAt() == kNever && !local_.disk().is_lost() &&
          !absl::IsUnavailable(local_.replica().replicator().Admission());
 }

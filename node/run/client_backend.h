@@ -65,9 +65,7 @@ class ClientBackend final : public Backend {
 
   // Like Execute, for a request that may have its own timeout.
   void Submit(Request asked, flow::Sender sender = {});
-  absl::Status CheckStaleRead() const override {
-    return request_gate_.CheckStaleRead();
-  }
+  absl::Status CheckStaleRead() const { return request_gate_.CheckStaleRead(); }
   void RefuseQueuedWrites(const absl::Status& why);
   // These have lost rights since their writes were checked.
   void RefuseQueuedWritesOf(const std::set<std::string>& users);

@@ -76,6 +76,7 @@ class NodeComponentTest : public ::testing::Test,
     loop_->RunOnce(kMillisecond);
     backend_.PassWrites();
     ASSERT_TRUE(local_.driver().FinishTurn().ok());
+    ASSERT_TRUE(local_.NoteRecovery().ok());
   }
 
   TempDir dir_;
@@ -99,8 +100,8 @@ class NodeComponentTest : public ::testing::Test,
                        &peers_,  loop_.get(), &narrator_};
   UnconfirmedTail tail_{local_, peers_};
   RequestGate request_gate_{local_, peers_, members_, tail_, &stats_};
-  Backups backups_{config_, local_, tail_,     members_,
-                   users_,  *loop_, &narrator_};
+  Backups backups_{config_,  local_, request_gate_, tail_,
+                   members_, users_, *loop_,        &narrator_};
   Reporter reporter_{
       {config_, own_, local_, peers_, members_, request_gate_, tail_, stats_}};
   ClientBackend backend_{{config_, *loop_, local_, peers_, members_, users_,

@@ -43,6 +43,7 @@ FoundingMarkers::FoundingMarkers(const NodeConfig& config)
           config.has_key_file() ? FoundingMarkerBeside(config.key_file()) : ""),
       in_data_dir_(InDataDir(config, kFoundingMarker)),
       waiting_(InDataDir(config, "waiting")),
+      permitted_(InDataDir(config, "permitted")),
       recovering_(InDataDir(config, kRecoveringMarker)) {}
 
 std::vector<std::string> FoundingMarkers::Permissions() const {
@@ -64,6 +65,8 @@ absl::Status FoundingMarkers::RemovePermission() const {
   return status;
 }
 
+bool FoundingMarkers::IsFounding() const { return HasMarker(permitted_); }
+
 bool FoundingMarkers::IsRecovering() const { return HasMarker(recovering_); }
 
 bool FoundingMarkers::MayHaveEmptyLog() const {
@@ -74,7 +77,8 @@ absl::Status FoundingMarkers::Record(membership::Founding::State state) const {
   using enum membership::Founding::State;
   // A node that has only waited still accepts its old log, if that is put back.
   if (state == kWaiting) return SetMarker(waiting_, true);
-  const absl::Status status = SetMarker(recovering_, state == kRecovering);
+  absl::Status status = SetMarker(recovering_, state == kRecovering);
+  if (status.ok()) status = SetMarker(permitted_, state == kFounding);
   return status.ok() ? SetMarker(waiting_, false) : status;
 }
 

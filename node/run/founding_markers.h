@@ -5,6 +5,7 @@
 //                 `distdb found` in the data directory. It is deleted before the first record
 //                 counts as durable. One that the node cannot delete permits nothing.
 //   waiting       In the data directory, while the node waits. Its log may then be only a header.
+//   permitted     In the data directory, from the start of the founding until its end.
 //   recovering    In the data directory, from the start of a recovery until its end.
 //
 // Every change is durable when its call returns.
@@ -30,6 +31,7 @@ class FoundingMarkers {
   // Any thread may call this.
   absl::Status RemovePermission() const;
 
+  bool IsFounding() const;
   bool IsRecovering() const;
   // If not, the log belongs to a node that has had its data, or the permission.
   bool MayHaveEmptyLog() const;
@@ -42,6 +44,7 @@ class FoundingMarkers {
   const std::string beside_key_;
   const std::string in_data_dir_;
   const std::string waiting_;
+  const std::string permitted_;
   const std::string recovering_;
 };
 

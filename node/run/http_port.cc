@@ -223,10 +223,6 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   etcd.submit = std::bind_front(&ClientBackend::Submit, &backend_);
   etcd.cancel = std::bind_front(&ClientBackend::Cancel, &backend_);
   etcd.check_stale_read = [this] { return backend_.CheckStaleRead(); };
-  etcd.has_quorum = [this] {
-    const NodeView view = reporter_.View();
-    return HealthOf(view).up.size() >= view.nodes_needed;
-  };
   etcd.term = [this] {
     const auto leads = local_.replica().replicator().Leads();
     return leads.has_value() ? leads->term : 0;

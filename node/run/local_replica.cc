@@ -62,11 +62,6 @@ uint64_t LogFilesBytes(const Directory& directory, bool may_be_empty) {
   return bytes;
 }
 
-// f + 1, where f counts Byzantine nodes.
-int WeakQuorumOf(const Replica& replica) {
-  return RowOf(replica.config().mode).Liars(replica.Voters().size()) + 1;
-}
-
 // For Vitals::delivered.
 std::vector<Seq> DeliveredBy(const Replica& replica) {
   std::vector<Seq> delivered;
@@ -175,6 +170,7 @@ absl::Status LocalReplica::OpenFounding(bool has_records) {
       std::make_unique<membership::Founding>(membership::Founding::Start{
           .has_records = has_records,
           .was_recovering = markers_.IsRecovering(),
+          .was_founding = markers_.IsFounding(),
           .has_permission = markers_.HasPermission(),
           .could_found =
               core.start == Seq(0) && MembersOf(core).Contains(core.self)});
@@ -183,6 +179,11 @@ absl::Status LocalReplica::OpenFounding(bool has_records) {
       has_records ? markers_.RemovePermission() : absl::OkStatus();
   status.Update(markers_.Record(founding_->state()));
   return status;
+}
+
+membership::Founding::Voters LocalReplica::voters() const {
+  const NodeSet all = replica().Voters();
+  return {all, RowOf(replica().config().mode).Liars(all.size())};
 }
 
 absl::Status LocalReplica::Resume() {
@@ -209,11 +210,8 @@ absl::Status LocalReplica::NoteRecovery() {
   // Until its peers have answered, a leaderless replica does not know what it lacks.
   if (founding().state() == membership::Founding::State::kHasData ||
       driver().is_suspended() || replica().recall().IsUnderWay() ||
-      !HasItsData(replica()))
-    return absl::OkStatus();
-  if (founding().may_have_lost_data() &&
-      founding().IsBehind(DeliveredBy(replica()), replica().Voters(),
-                          WeakQuorumOf(replica())))
+      !HasItsData(replica()) || LacksFounders() ||
+      founding().IsBehind(DeliveredBy(replica()), voters()))
     return absl::OkStatus();
   founding_->NoteHasData();
   return markers_.Record(founding().state());
@@ -306,32 +304,29 @@ void LocalReplica::Hear(NodeId peer, const std::string& key,
                         const Vitals& vitals) {
   memory().Hear(peer, key, vitals);
   reclaimer().Hear(loop_.now(), peer, vitals);
-  founding_->NotePeer(peer, !vitals.lacks_data, replica().Voters(),
-                      WeakQuorumOf(replica()), vitals.delivered);
+  founding_->NotePeer(peer, vitals.founding, voters(), vitals.delivered);
 }
 
 void LocalReplica::Forget(NodeId peer) {
   memory().Forget(peer);
-  founding_->NotePeer(peer, /*has_data=*/false, replica().Voters(),
-                      WeakQuorumOf(replica()));
+  founding_->NotePeer(peer, FoundingState::kWaiting, voters());
 }
 
 Vitals LocalReplica::OwnVitals() const {
-  return {
-      .disk_is_full = driver().disk_is_full(),
-      .disk_hangs = disk().hangs(),
-      .disk_is_nearly_full = disk().is_nearly_full(),
-      .wall_now = WallTime(absl::GetCurrentTimeNanos()),
-      .log_time = replica().LogClock(),
-      .release = Release(),
-      .memory_max = memory().max(),
-      .memory_used = memory().used(),
-      .states = replica().Marks(),
-      .data_bytes = reclaimer().IntactDataBytes(),
-      .disk_is_on_reserve = driver().log().is_on_reserve(),
-      .lacks_data = founding().state() != membership::Founding::State::kHasData,
-      .is_waiting = driver().is_suspended(),
-      .delivered = DeliveredBy(replica())};
+  return {.disk_is_full = driver().disk_is_full(),
+          .disk_hangs = disk().hangs(),
+          .disk_is_nearly_full = disk().is_nearly_full(),
+          .wall_now = WallTime(absl::GetCurrentTimeNanos()),
+          .log_time = replica().LogClock(),
+          .release = Release(),
+          .memory_max = memory().max(),
+          .memory_used = memory().used(),
+          .states = replica().Marks(),
+          .data_bytes = reclaimer().IntactDataBytes(),
+          .disk_is_on_reserve = driver().log().is_on_reserve(),
+          .founding = driver().is_suspended() ? FoundingState::kWaiting
+                                              : founding().state(),
+          .delivered = DeliveredBy(replica())};
 }
 
 }  // namespace distdb

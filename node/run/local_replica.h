@@ -96,6 +96,8 @@ class LocalReplica {
 
   // The driver is suspended if the node starts in kWaiting.
   const membership::Founding& founding() const { return Loaded(founding_); }
+  membership::Founding::Voters voters() const;
+  bool LacksFounders() const { return founding().LacksFounders(voters()); }
   // The operator's permission. Does nothing unless the node is waiting.
   absl::Status Found();
   // Lets the driver run, once the node no longer waits.

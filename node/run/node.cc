@@ -577,7 +577,7 @@ void Node::OnTransit(NodeId peer, bool there, bool here) {
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   if (members_.tracker().IsReplaced(peer)) return;
   local_.Hear(peer, members_.tracker().roster().at(peer).machine.key, vitals);
-  NotePeerWaiting(peer, vitals.is_waiting);
+  NotePeerWaiting(peer, vitals.founding == FoundingState::kWaiting);
   MaybeResumeReplica().IgnoreError();  // Run tries again, and reports it.
   if (http_ != nullptr) http_->NotePeerUrl(peer, vitals.http_url);
   const WallTime clock =

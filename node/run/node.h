@@ -182,8 +182,8 @@ class Node : private PeerObserver, private DriverHost {
                        loop_.get(),      &narrator_};
   UnconfirmedTail tail_{local_, peers_};
   RequestGate request_gate_{local_, peers_, members_, tail_, &stats_};
-  Backups backups_{config_, local_, tail_,     members_,
-                   users_,  *loop_, &narrator_};
+  Backups backups_{config_,  local_, request_gate_, tail_,
+                   members_, users_, *loop_,        &narrator_};
   Reporter reporter_{
       {config_, own_, local_, peers_, members_, request_gate_, tail_, stats_}};
   ClientBackend backend_{{config_, *loop_, local_, peers_, members_, users_,

@@ -30,7 +30,7 @@ Request QuorumGate::TakeFirst() {
 
 std::vector<Request> QuorumGate::TakePassing() {
   std::vector<Request> passing;
-  while (up_ >= needed_ && !waiting_.empty()) passing.push_back(TakeFirst());
+  while (IsOpen() && !waiting_.empty()) passing.push_back(TakeFirst());
   return passing;
 }
 
@@ -43,6 +43,10 @@ std::vector<Request> QuorumGate::TakeRefused(Time now) {
 }
 
 absl::Status QuorumGate::Refusal(const Command& command) const {
+  if (lacks_founders_) {
+    return absl::ResourceExhaustedError(
+        absl::StrCat(up_, " of ", nodes_, " nodes up: ", kAwaitsFounders));
+  }
   if (!awaited_.empty()) {
     return absl::ResourceExhaustedError(absl::StrCat(
         up_, " of ", nodes_, " nodes up, ", needed_,

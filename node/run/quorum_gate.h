@@ -57,6 +57,9 @@ class QuorumGate {
   // Until then, missing nodes are expected back, and requests wait for them.
   void RefuseNothingBefore(Time time) { patient_until_ = time; }
 
+  // Meanwhile requests wait as if too few nodes were up (Founding::LacksFounders).
+  void set_lacks_founders(bool lacks) { lacks_founders_ = lacks; }
+
   // See AwaitedForVoteRecovery.
   void set_awaited(NodeSet awaited) { awaited_ = awaited; }
   NodeSet awaited() const { return awaited_; }
@@ -77,8 +80,7 @@ class QuorumGate {
   // From when on nothing that needs the others is to be expected any more;
   // kNever: enough nodes are up.
   Time HopelessAt() const {
-    return up_ >= needed_ ? kNever
-                          : std::max(changed_ + kPatience, patient_until_);
+    return IsOpen() ? kNever : std::max(changed_ + kPatience, patient_until_);
   }
 
  private:
@@ -88,11 +90,13 @@ class QuorumGate {
     Time since;
   };
 
+  bool IsOpen() const { return up_ >= needed_ && !lacks_founders_; }
   Request TakeFirst();
 
   int nodes_;
   int needed_;
   NodeSet awaited_;
+  bool lacks_founders_ = false;
   int up_ = 1;
   Time changed_;
   Time patient_until_;

@@ -165,9 +165,9 @@ NodeView Reporter::View() const {
   const Health health =
       HealthOf(replica, peers_.Running().With(view.self), now);
   // Those that wait are up, but run only beside f + 1 voters that have the data.
-  view.nodes_needed = std::max(
-      health.needed, (peers_.waiting() & health.members).size() +
-                         RowOf(view.mode).Liars(health.members.size()) + 1);
+  view.nodes_needed =
+      std::max(health.needed, (peers_.waiting() & health.members).size() +
+                                  local_.voters().liars + 1);
   view.awaited = AwaitedForVoteRecovery(replica, health.up);
   view.secured = members_.keys() != nullptr;
   view.certificate_ends = certificate_ends_;
@@ -195,8 +195,11 @@ NodeView Reporter::View() const {
   const membership::Founding& founding = local_.founding();
   view.founding = founding.state();
   if (founding.is_waiting()) view.refusal = kAwaitsFounding;
+  if (local_.LacksFounders()) view.refusal = kAwaitsFounders;
   const NodeSet lacking = health.lacking | peers_.waiting();
-  AddMembers(founding.may_have_lost_data() ? lacking.With(view.self) : lacking,
+  AddMembers(founding.may_have_lost_data() || local_.LacksFounders()
+                 ? lacking.With(view.self)
+                 : lacking,
              now, view);
   return view;
 }
@@ -250,8 +253,9 @@ void Reporter::AddMembers(NodeSet lacking, Time now, NodeView& view) const {
       member.disk_is_full = stats.vitals.disk_is_full;
       member.disk_hangs = stats.vitals.disk_hangs;
       member.disk_is_nearly_full = stats.vitals.disk_is_nearly_full;
-      member.suspected = now - std::max(stats.last_heard, started_) >
-                         config_.idle_timeout_ms() * kMillisecond / 2;
+      member.silent_for = now - std::max(stats.last_heard, started_);
+      member.suspected =
+          member.silent_for > config_.idle_timeout_ms() * kMillisecond / 2;
       if (stats.up) member.clock_offset = replica.clocks().OffsetOf(member.id);
       const PeerView peer = replica.View(member.id);
       member.watermarks = peer.latest.empty() ? peer.watermarks : peer.latest;

@@ -30,15 +30,20 @@ absl::Status RequestGate::CheckAny() const {
   return absl::OkStatus();
 }
 
-absl::Status RequestGate::CheckStaleRead() const {
+absl::Status RequestGate::CheckHasData() const {
   if (local_.is_loading()) return CheckAny();
   if (local_.founding().is_waiting())
     return absl::UnavailableError(kAwaitsFounding);
-  if (local_.founding().may_have_lost_data()) {
-    return absl::UnavailableError(
-        "this node has started without data, and is still catching up; use "
-        "another node, or restore a backup if too few nodes have the data");
-  }
+  if (local_.LacksFounders()) return absl::UnavailableError(kAwaitsFounders);
+  if (local_.founding().state() == FoundingState::kHasData)
+    return absl::OkStatus();
+  return absl::UnavailableError(
+      "this node has started without data, and is still catching up; use "
+      "another node, or restore a backup if too few nodes have the data");
+}
+
+absl::Status RequestGate::CheckStaleRead() const {
+  if (absl::Status has_data = CheckHasData(); !has_data.ok()) return has_data;
   if (tail_.users() == nullptr) return absl::OkStatus();
   return absl::UnavailableError(
       "this node's log changes the users, which the node cannot confirm "

@@ -39,6 +39,8 @@ class RequestGate {
   const std::optional<Time>& drains_since() const { return drains_since_; }
 
   absl::Status CheckAny() const;
+  // Fails until the node has founded its cluster, or has recovered.
+  absl::Status CheckHasData() const;
   // For each read that no quorum confirms.
   absl::Status CheckStaleRead() const;
   // Requires that CheckAny has passed. The steps of a restore may use more memory.

@@ -205,8 +205,8 @@ std::string WhyNot(absl::string_view check, const NodeView& view) {
   if (check == kDataCheck) {
     if (view.fails_many_reads)
       return "many values are damaged on this node's disk";
-    if (view.founding == membership::Founding::State::kWaiting)
-      return kAwaitsFounding;
+    if (view.founding != FoundingState::kHasData && !view.refusal.empty())
+      return view.refusal;
     if (!view.awaited.empty())
       return DescribeAwaited(view.awaited,
                              view.nodes_needed - HealthOf(view).up.size());

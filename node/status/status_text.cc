@@ -472,6 +472,9 @@ constexpr Section kSections[] = {
      }},
     {"Keyspace",
      [](const NodeView& view, const ProcessUse& /*process*/, Lines& lines) {
+       if (view.founding.value_or(FoundingState::kHasData) !=
+           FoundingState::kHasData)
+         return;
        lines.Add("db0", absl::StrCat("keys=", view.keys, ",expires=",
                                      view.keys_expiring, ",avg_ttl=0"));
      }},
@@ -539,6 +542,9 @@ std::string NodesText(const NodeView& view) {
     }
     absl::StrAppend(&text, " suspected=", member.suspected ? "yes" : "no",
                     " peer=", OrUnknown(member.peer_address));
+    if (member.up && !member.self)
+      absl::StrAppend(&text, " silent=", member.silent_for / kMillisecond,
+                      "ms");
     const std::optional<uint64_t> lacks = behind[place++];
     if (lacks.has_value()) {
       absl::StrAppend(&text, " delivered=",
@@ -566,9 +572,17 @@ std::string NodesText(const NodeView& view) {
 }
 
 absl::string_view NameOf(membership::Founding::State state) {
-  constexpr absl::string_view kNames[] = {"waiting", "permitted", "recovering",
-                                          "done"};
-  return kNames[static_cast<size_t>(state)];
+  switch (state) {
+    case FoundingState::kWaiting:
+      return "waiting";
+    case FoundingState::kFounding:
+      return "permitted";
+    case FoundingState::kRecovering:
+      return "recovering";
+    case FoundingState::kHasData:
+      break;
+  }
+  return "done";
 }
 
 std::string DescribeAwaited(NodeSet awaited, int missing) {

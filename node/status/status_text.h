@@ -36,19 +36,25 @@
 
 namespace distdb {
 
-// One member, as this node sees it.
 // What a node says while it is in Founding::State::kWaiting.
 inline constexpr char kAwaitsFounding[] =
     "this node has no data, and serves nothing yet. If the cluster is new, run "
     "`distdb found --dir=CLUSTER_DIR` once. Otherwise the node recovers when "
-    "it "
-    "reaches enough voters that have the data; after a membership change it "
+    "it reaches enough voters that have the data; after a membership change it "
     "needs the current members.current beside its configuration file. If too "
     "few have the data, restore a backup into a new cluster";
+
+// The same for Founding::LacksFounders.
+inline constexpr char kAwaitsFounders[] =
+    "this node has no data, and serves nothing until a majority of the voters "
+    "founds the cluster with it. If the cluster is new, start them, or repeat "
+    "an interrupted `distdb found`. If they have lost their data, restore a "
+    "backup into a new cluster";
 
 // The value of the status field `founding`.
 absl::string_view NameOf(membership::Founding::State state);
 
+// One member, as this node sees it.
 struct MemberView {
   NodeId id;
   // Where its clients and its peers reach it; empty where that is not known.
@@ -75,6 +81,7 @@ struct MemberView {
   // Of this node's link to it, since the start.
   uint64_t bytes_sent = 0;
   uint64_t bytes_received = 0;
+  Duration silent_for = 0;
   uint64_t send_failures = 0;
 };
 
@@ -206,6 +213,7 @@ std::vector<std::optional<uint64_t>> InstancesBehind(const NodeView& view);
 // First where its clients reach it; `peer` is where its peers do.
 // `suspected` says that nothing has come from it for half of idle_timeout: its
 // link may still be up, and may be down although it lives.
+// `silent` is the time since anything came from a peer that is up.
 // `delivered` is the watermark of each origin's stream, `behind` how many
 // instances this node has delivered and that one, as far as is known, has not:
 // peers tell it a moment later. Both are `unknown` for a member that has not

@@ -26,7 +26,6 @@ void DrawLimits(Drawer& draw) {
   lower(config.ordered.fetch_bytes, {1, 500});
   lower(config.ordered.kept_digests, {0, 4});
   lower(config.ordered.queued_votes, {1, 2, 8});
-  lower(config.founding_wait, {10 * kMillisecond, 300 * kMillisecond});
 }
 
 // All messages of a kind are lost, on all links or at one node. So a protocol repeats

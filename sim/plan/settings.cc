@@ -100,7 +100,6 @@ constexpr OfConfig kConfig[] = {
     Interval<&Config::resend_interval_max>("resend_interval_max"),
     Interval<&Config::watermark_interval>("watermark_interval", kMayChange),
     Interval<&Config::request_timeout>("request_timeout"),
-    Interval<&Config::founding_wait>("founding_wait"),
     Interval<&Config::raft, &Raft::election_timeout>(
         "election_timeout", kMayChange, Reset::kUnlessRaft),
     Interval<&Config::raft, &Raft::heartbeat_interval>(

@@ -110,16 +110,9 @@ TaskPtr ParseConfig(CommandArguments& arguments,
 
 TaskPtr ParseDbSize(CommandArguments& /*arguments*/,
                     const CommandContext& context) {
-  Backend* const backend = context.backend;
   return MakeStoreLookup(
-      {.freshness = context.transacts ? ReadNeeds::Freshness::kLinearizable
-                                      : ReadNeeds::Freshness::kLocal,
-       .allowed = {.no_grant = true}},
-      [backend, is_local = !context.transacts](const StoreView&,
-                                               std::string& reply) {
-        const absl::Status may =
-            is_local ? backend->CheckStaleRead() : absl::OkStatus();
-        if (!may.ok()) return AppendStatus(may, reply);
+      {.allowed = {.no_grant = true}},
+      [backend = context.backend](const StoreView&, std::string& reply) {
         AppendInteger(static_cast<int64_t>(backend->replica().KeyCount()),
                       reply);
       });

@@ -236,9 +236,10 @@ TaskPtr ParseRetention(CommandArguments& arguments,
         "ERR this cluster keeps a fixed 512 MiB of history; run `distdb "
         "upgrade` first");
   if (arguments.size() == 1) {
-    return MakeLookup([backend = context.backend](std::string& reply) {
-      AppendBulk(RetentionText(backend->replica().CountHistory()), reply);
-    });
+    return MakeStoreLookup(
+        {}, [backend = context.backend](const StoreView&, std::string& reply) {
+          AppendBulk(RetentionText(backend->replica().CountHistory()), reply);
+        });
   }
   if (arguments.size() % 2 == 0) return MakeSyntaxError();
   // A write would begin it, which costs a cluster that has only Redis clients.

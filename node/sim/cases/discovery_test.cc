@@ -40,7 +40,7 @@ class DiscoveryTest : public ::testing::Test {
   DiscoveryTest() {
     const Finished init =
         RunDistdb({"init", "--dir=" + dir_.path(), "--base_port=0",
-                   "--mode=bracha", absl::StrCat("--nodes=", kNodes)});
+                   absl::StrCat("--nodes=", kNodes)});
     EXPECT_EQ(init.exit, (ChildExit{0, 0})) << init.err;
     EXPECT_THAT(init.out, HasSubstr("--discover=multicast\n"));
   }

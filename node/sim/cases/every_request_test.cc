@@ -82,7 +82,7 @@ constexpr char kAboutConnection[] =
     "unsubscribe unwatch";
 // These need a replica, but none of its keys.
 constexpr char kAboutNode[] =
-    "distdb.members distdb.retention ping script Alarm Defragment MemberAdd "
+    "distdb.members ping script Alarm Defragment MemberAdd "
     "MemberList MemberPromote Status";
 constexpr char kSubscriptions[] = "psubscribe subscribe";
 constexpr char kWatches[] = "Watch Watch/past";
@@ -411,21 +411,22 @@ TEST_F(EveryRequestTest, ANodeThatMissedAuthEnableServesOnlyLocalReads) {
   node_ = lagging;
   ASSERT_EQ(Redis("ping").kind, "OK");
   const Responses responses = SendAllAtOnce();
-  ExpectKinds(responses,
-              {{"CLOSED", "@redis"},
-               // As in etcd, the error is "user name is empty".
-               {"INVALID_ARGUMENT", "@etcd"},
-               {"UNAVAILABLE", "@write exec/write Campaign Lock Observe"},
-               // These are more than a single write.
-               {"CLOSED", "distdb.undo flushall flushdb getex"},
-               {"NOAUTH", "distdb.backup distdb.members/lead"},
-               {"OK", kAboutConnection},
-               {"OK", kAboutNode},
-               {"OK", kSubscriptions},
-               {"OK", kWatches},
-               {"OK", kLocalReads},
-               {"OK", kAuthentication},
-               {"OK", "AuthStatus"}});
+  ExpectKinds(
+      responses,
+      {{"CLOSED", "@redis"},
+       // As in etcd, the error is "user name is empty".
+       {"INVALID_ARGUMENT", "@etcd"},
+       {"UNAVAILABLE", "@write exec/write Campaign Lock Observe"},
+       // These are more than a single write.
+       {"CLOSED", "distdb.retention distdb.undo flushall flushdb getex"},
+       {"NOAUTH", "distdb.backup distdb.members/lead"},
+       {"OK", kAboutConnection},
+       {"OK", kAboutNode},
+       {"OK", kSubscriptions},
+       {"OK", kWatches},
+       {"OK", kLocalReads},
+       {"OK", kAuthentication},
+       {"OK", "AuthStatus"}});
   EXPECT_EQ(responses.at("auth").text, "OK");
   EXPECT_THAT(responses.at("Authenticate").text, HasSubstr("token: "));
   EXPECT_THAT(responses.at("AuthStatus").text, HasSubstr("enabled: true"));

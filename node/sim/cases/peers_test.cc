@@ -253,7 +253,7 @@ TEST_F(PeersTest, ACopyOfANodesFolderTakesNoPartAndSaysWhy) {
   ASSERT_TRUE(client.ok()) << client.status();
   EXPECT_THAT(std::string(client->Put("key", "copy").status().message()),
               HasSubstr("another process is running as this node"));
-  EXPECT_TRUE(client->Get("key", {.stale = true}).ok());
+  EXPECT_TRUE(client->Status().ok());
   ExpectServing();
   EXPECT_EQ(Counter("nodes_up"), 4);
 }

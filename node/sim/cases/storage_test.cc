@@ -49,7 +49,9 @@ class StorageFixture {
   }
   // A read may fail, but never returns anything else.
   bool Serves(int id, int key) {
-    const auto value = Client(id).Get(KeyOf(key), {});
+    absl::StatusOr<DatabaseClient> client = cluster_->Connect(id);
+    if (!client.ok()) return false;
+    const auto value = client->Get(KeyOf(key), {});
     if (value.ok()) {
       EXPECT_TRUE(*value == ValueOf(key)) << id << " " << key;
     }
