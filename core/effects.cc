@@ -15,6 +15,8 @@ void Effects::Clear() {
   send_after_persist.clear();
   replies.clear();
   proposed.clear();
+  held.clear();
+  released.clear();
   restored.reset();
   installed.reset();
   skipped.clear();

@@ -14,7 +14,9 @@
 //   load                    read these records back: Loaded or LoadFailed
 //                           answers each
 //   proposed                the clients' writes whose replication began in this
-//                           step: for who watches, as are the next three
+//                           step: for who watches, as are the next four
+//   held, released          these writes wait until the node knows the time; those
+//                           that are released count as if they had come only now
 //   forgotten               so many writes, those that had waited longest for
 //                           that, will never be proposed. What they were
 //                           answered is among the replies, now or earlier
@@ -112,6 +114,8 @@ struct Effects {
   std::vector<Envelope> send_after_persist;
   std::vector<Reply> replies;
   std::vector<Proposal> proposed;
+  std::vector<RequestId> held;
+  std::vector<RequestId> released;
   size_t forgotten = 0;
   size_t patient = 0;
   std::optional<Restoration> restored;
@@ -144,10 +148,11 @@ struct Effects {
   // Whether none of the vectors holds anything. So it is after most steps:
   // votes that complete no quorum.
   bool empty() const {
-    return !HasRequests() && proposed.empty() && forgotten == 0 &&
-           !restored.has_value() && !installed.has_value() && skipped.empty() &&
-           expired.empty() && delivered.empty() && decided.empty() &&
-           faults.empty() && proofs.empty();
+    return !HasRequests() && proposed.empty() && held.empty() &&
+           released.empty() && forgotten == 0 && !restored.has_value() &&
+           !installed.has_value() && skipped.empty() && expired.empty() &&
+           delivered.empty() && decided.empty() && faults.empty() &&
+           proofs.empty();
   }
   // Whether the driver is asked for anything but the next Tick and a discard.
   bool HasRequests() const {

@@ -141,13 +141,16 @@ struct Transit {
 };
 
 // So late it is by the wall clock of `peer`, or was a moment ago. Comes as a channel opens,
-// and then about once a second. A replica that is not told has its own clock alone.
-// `states`: what Replica::Marks returned there. Has no effects but Effects::differs.
+// and then about once a second. Without these a replica that has peers does not know the time.
+// `states`: what Replica::Marks returned there. Has no effects but Effects::differs and a deadline.
 struct PeerClock {
   NodeId peer;
   WallTime wall_now;
   std::vector<StateMark> states = {};
   WallTime log_time = {};  // Replica::LogClock there; 0: it is not known.
+  // By this node's monotonic clock, the report was not sent before then. kNever: it was sent just
+  // now.
+  Time sent_after = kNever;
 };
 
 // An operator wants these members, who are one change away from those that there are. In a

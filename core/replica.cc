@@ -99,7 +99,7 @@ Replica::Replica(const Config& config, const ModeRow& mode,
       calls_(mode.clients == nullptr
                  ? nullptr
                  : std::make_unique<Calls>(config_.raft.process)),
-      time_(config.nodes, mode.Liars(MembersOf(config).size()), store_) {}
+      time_(config.nodes, store_) {}
 
 Replica::~Replica() = default;
 
@@ -209,15 +209,15 @@ void Replica::Step(const Event& event, Effects& effects) {
   }
   if (const auto* clock = std::get_if<PeerClock>(&event)) {
     if (members_.Contains(clock->peer)) {
-      const bool follows_log_clocks = config_.mode == Mode::kOrdered;
       // Any number of the others may have false clocks.
       if (Voters().Contains(clock->peer))
-        time_.NotePeerClock(
-            clock->peer, clock->wall_now,
-            follows_log_clocks ? clock->log_time : WallTime(-1));
+        time_.NotePeerClock(*clock,
+                            /*has_log_clock=*/config_.mode == Mode::kOrdered);
       CompareStates(*clock, effects);
     }
     KeepTime();
+    time_.NoteChanges();
+    if (time_.has_news()) next_deadline_ = time_.now();
     next_deadline_ = std::min(next_deadline_, values_.RepairAt());
     effects.next_deadline = next_deadline_;
     return;
@@ -450,7 +450,7 @@ void Replica::NoteMembers() {
     time_.ForgetReport(node);
   }
   members_ = Members();
-  time_.SetVoters(Voters().With(config_.self), mode_.Liars(Voters().size()));
+  time_.SetVoters(Voters().With(config_.self));
 }
 
 void Replica::CompareStates(const PeerClock& told, Effects& effects) {
@@ -473,8 +473,8 @@ void Replica::TellTime(const Tick& tick, Effects& effects) {
   NoteMembers();
   time_.Tick(tick.now, tick.wall_now);
   store_.FreeCleared();
-  if (!MayTransact()) expiry_.NoteWallTime();
   KeepTime();
+  time_.NoteChanges();
   values_.NoteTime(time_.now());
   replicator_->HandleTick(time_.now(), effects);
   recovery_->HandleTick(time_.now(), time_.wall_now(), effects);
@@ -484,6 +484,9 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
   const bool is_due = MayTransact() ? tick.now >= NextDeadline()
                                     : tick.now >= expiry_.deadline();
   TellTime(tick, effects);
+  if (time_.TakeNews() && !HasProtocol2() && !apply_.HasBacklog())
+    PollExpiry(/*may_be_stale=*/true, effects);
+  PollTtlGate(effects);
   recovery_->ForgetDeleted(effects);
   values_.Tick(effects);
   writes_.Flush(effects);
@@ -512,6 +515,12 @@ void Replica::HandleRequest(const Request& request, Effects& effects) {
     return effects.replies.push_back(
         Answer(request.client, request.request, HoldsNoGrant()));
   }
+  if (ttl_gate_.MustHold(request) && !writes_.IsInvalid(request.command)) {
+    if (ttl_gate_.Hold(request, effects)) return;
+    return effects.replies.push_back(
+        Answer(request.client, request.request,
+               time_.Refusal(Voters().Without(config_.self))));
+  }
   std::visit(
       Overloaded{
           [&](const Write& write) { writes_.Add(request, write, effects); },
@@ -527,6 +536,14 @@ void Replica::HandleRequest(const Request& request, Effects& effects) {
           [&](const Call& call) { HandleCall(request, call, effects); },
       },
       request.command);
+}
+
+void Replica::PollTtlGate(Effects& effects) {
+  if (ttl_gate_.deadline() == kNever) return;
+  for (const Request& request : ttl_gate_.TakeReleased(effects))
+    HandleRequest(request, effects);
+  if (time_.now() >= ttl_gate_.deadline())
+    ttl_gate_.RefuseOverdue(CheckKnowsTime(), effects);
 }
 
 void Replica::HandleCall(const Request& request, const Call& call,
@@ -586,7 +603,8 @@ Time Replica::NextDeadline() const {
   if (writes_.is_flush_due()) return time_.now();
   const Time expiry =
       HasProtocol2() ? expiry_voter_.deadline() : expiry_.deadline();
-  const Time requests = std::min(reads_.timeout_at(), writes_.NextDeadline());
+  const Time requests = Earliest(reads_.NextDeadline(), writes_.NextDeadline(),
+                                 ttl_gate_.deadline());
   return Earliest(replicator_->NextDeadline(), requests,
                   apply_.HasBacklog() ? kNever : expiry,
                   recovery_->NextDeadline(), values_.NextDeadline(),
@@ -595,23 +613,33 @@ Time Replica::NextDeadline() const {
 }
 
 void Replica::KeepTime() {
-  if (!MayTransact()) return;
+  if (!MayTransact()) {
+    time_.FollowClocks();
+    return expiry_.NoteWallTime();
+  }
+  if (!mode_.survives_liars) return replicator_->NoteTime(time_.FollowLog());
+  const NodeSet voters = Voters();
+  const int faults = mode_.Liars(voters.size());
   if (HasProtocol2()) {
-    const NodeSet voters = Voters();
-    return replicator_->NoteTime(time_.FollowVoters(
-        voters, mode_.Liars(voters.size()), voters.Contains(config_.self)));
+    return replicator_->NoteTime(
+        time_.FollowVoters(voters, faults, voters.Contains(config_.self)));
   }
-  if (mode_.survives_liars) {
-    replicator_->NoteClocks(
-        time_.clocks().LatestBut(mode_.Liars(Voters().size())));
-  }
-  replicator_->NoteTime(
-      time_.AdvanceLogClock(IsLeader(), /*has_reconfigured=*/list_ > 0));
+  replicator_->NoteClocks(time_.clocks().LatestBut(faults));
+  replicator_->NoteTime(time_.FollowProtocol1(faults));
 }
 
-bool Replica::IsLeader() const {
-  const std::optional<Leadership> leads = replicator_->Leads();
-  return leads.has_value() && leads->leader == config_.self;
+absl::Status Replica::CheckKnowsTime() const {
+  return time_.knows_time() ? absl::OkStatus()
+                            : time_.Refusal(Voters().Without(config_.self));
+}
+
+int64_t Replica::TimeLeftOf(int64_t lease) const {
+  const Lease& found = *store_.leases()->Find(lease);
+  const std::optional<Time> end =
+      expiry_voter_.timers().EndOf(lease, found.renewal);
+  return std::max<int64_t>(end.has_value() ? (*end - time_.now()) / kMillisecond
+                                           : found.ends_at - LogTime(),
+                           0);
 }
 
 }  // namespace distdb

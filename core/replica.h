@@ -59,6 +59,7 @@
 #include "core/replica/protocol.h"
 #include "core/replica/read_queue.h"
 #include "core/replica/timekeeper.h"
+#include "core/replica/ttl_gate.h"
 #include "core/replica/write_queue.h"
 #include "core/replicator.h"
 #include "core/snapshot/value_exchange.h"
@@ -133,7 +134,11 @@ class Replica {
   // The time that a write would get now, in milliseconds since the Unix epoch, in a mode
   // with one order of all writes.
   int64_t LogTime() const { return time_.LogTime(); }
-  // The clock behind that, for PeerClock::log_time.
+  // In milliseconds, by the clock that expires it. Requires a lease of the store.
+  int64_t TimeLeftOf(int64_t lease) const;
+  // OK, or why this node grants no TTL and expires nothing (replica/timekeeper.h).
+  absl::Status CheckKnowsTime() const;
+  // The clock behind LogTime, for PeerClock::log_time.
   WallTime LogClock() const { return time_.log_clock(); }
   // Whether the cluster is of mode ordered, and has switched to protocol 2.
   bool HasProtocol2() const {
@@ -188,7 +193,7 @@ class Replica {
   MemoryUse Memory() const {
     MemoryUse use = replicator_->Memory();
     use.evidence = evidence_.Bytes();
-    use.waiting_writes = writes_.bytes();
+    use.waiting_writes = writes_.bytes() + ttl_gate_.bytes();
     use.waiting_reads = reads_.bytes();
     return use;
   }
@@ -202,8 +207,8 @@ class Replica {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(clock_, evidence_, members_, list_, store_, marks_, time_, reads_,
-            writes_, expiry_, expiry_voter_, *recovery_, values_, apply_,
-            ignored_, snapshot_room_);
+            writes_, ttl_gate_, expiry_, expiry_voter_, *recovery_, values_,
+            apply_, ignored_, snapshot_room_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -240,9 +245,10 @@ class Replica {
   // --- Modes with one order of all writes ---
 
   bool MayTransact() const { return (mode_.commands & kMayTransact) != 0; }
-  bool IsLeader() const;
   // Tells the replicator which time the writes get that it puts in order.
   void KeepTime();
+  // Lets the held writes pass, or refuses those whose time is up.
+  void PollTtlGate(Effects& effects);
   // `may_be_stale`: the scheduler has not seen all of this step.
   void PollExpiry(bool may_be_stale, Effects& effects);
 
@@ -266,6 +272,7 @@ class Replica {
                    store_,  *recovery_,    replicator_.get()};
   WriteQueue writes_{config_,         MayTransact(),    time_, store_, &clock_,
                      recovery_.get(), replicator_.get()};
+  TtlGate ttl_gate_{config_, time_};
   ExpiryScheduler expiry_{config_,      MayTransact(), time_,
                           *replicator_, &store_,       &writes_};
   ExpiryVoter expiry_voter_{config_, time_, store_, replicator_.get()};

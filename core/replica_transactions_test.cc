@@ -233,8 +233,37 @@ TEST(ReplicaTransactionsTest, TheNextLeaderGoesOnWithTheTimeOfTheLog) {
   cluster.Crash(leader);
   cluster.Run(25 * kSecond);
   EXPECT_EQ(cluster.Get(other, "lock"), "v");
+  // The two clocks that are left disagree.
   cluster.Run(10 * kSecond);
+  EXPECT_EQ(cluster.Get(other, "lock"), "v");
+  cluster.Restart(leader);
+  cluster.Run(kSecond);
   EXPECT_EQ(cluster.Get(other, "lock"), "(nil)");
+}
+
+TEST(ReplicaTransactionsTest, WritesWaitForTheTimeOnlyBehindTheirClientsTtl) {
+  for (const bool is_corrected : {false, true}) {
+    Cluster cluster = MakeCluster();
+    cluster.Run();
+    for (const int node : {1, 2}) cluster.ShiftClock(node, node * kHour);
+    cluster.Run(2 * kSecond);
+    const auto ask = [&](uint64_t client, uint64_t request, Command command) {
+      cluster.Step(
+          0, Request{ClientId(client), RequestId(request), std::move(command)});
+    };
+    ask(1, 1, Transaction{{}, {SetFor("k", 30'000)}});
+    ask(1, 2, Write{{{MutationKind::kPut, "k", "later"}}});
+    ask(2, 3, Write{{{MutationKind::kPut, "other", "v"}}});
+    cluster.Run(kSecond);
+    ASSERT_EQ(cluster.replies(0).size(), 1u);
+    EXPECT_EQ(cluster.Get(0, "other"), "v");
+    if (is_corrected) cluster.ShiftClock(1, 0);
+    cluster.Run(10 * kSecond);
+    ASSERT_EQ(cluster.replies(0).size(), 3u);
+    for (const size_t i : {1u, 2u})
+      EXPECT_EQ(IsForUnknownTime(cluster.replies(0)[i].status), !is_corrected);
+    EXPECT_EQ(cluster.Get(0, "k"), is_corrected ? "later" : "(nil)");
+  }
 }
 
 TEST(ReplicaTransactionsTest, ANodeThatStartsGoesOnWithTheTimeOfTheLog) {

@@ -162,7 +162,8 @@ void FieldsOf(Archive& archive, Transit& transit) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, PeerClock& clock) {
-  archive(clock.peer, clock.wall_now, clock.states, clock.log_time);
+  archive(clock.peer, clock.wall_now, clock.states, clock.log_time,
+          clock.sent_after);
 }
 
 template <typename Archive>

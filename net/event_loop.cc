@@ -210,7 +210,8 @@ void EventLoop::RunPosted() {
 
 Time EventLoop::ReadClock() {
   timespec time{};
-  clock_gettime(CLOCK_MONOTONIC, &time);
+  // Unlike CLOCK_MONOTONIC, it counts the time for which the system was suspended.
+  clock_gettime(CLOCK_BOOTTIME, &time);
   return Time(int64_t{time.tv_sec} * kSecond + time.tv_nsec);
 }
 

@@ -80,8 +80,9 @@ TEST(EngineTest, ComesToRestWhenAllHaveAll) {
     cluster.Put(1, "k", "v");
     cluster.Run(60 * kSecond);
     int sent = 0;
-    cluster.DropWhere([&sent](const InFlight&) {
-      ++sent;
+    cluster.DropWhere([&sent](const InFlight& each) {
+      // Cluster asks with these whether a link would carry a ping.
+      sent += each.message == Message{.kind = MessageKind::kHello} ? 0 : 1;
       return false;
     });
     cluster.Run(600 * kSecond);

@@ -435,20 +435,26 @@ distdb::Operation AsOperation(const Request& request,
   return operation;
 }
 std::string Encode(const Answer& answer) { return Write(answer); }
+// Takes the account off the front, if there is one.
+static bool TakeAccount(absl::string_view& bytes,
+                        std::optional<Account>* account) {
+  if (!HasAccount(bytes)) return true;
+  FieldReader head(bytes.substr(1));
+  Account read;
+  if (static_cast<uint8_t>(bytes[0]) == kAccountTag) {
+    head(read);
+  } else {
+    head(read.name);
+  }
+  if (!head.ok()) return false;
+  if (account != nullptr) *account = std::move(read);
+  bytes.remove_prefix(1 + head.offset());
+  return true;
+}
+
 bool Decode(absl::string_view bytes, Request& request,
             std::optional<Account>* account) {
-  if (HasAccount(bytes)) {
-    FieldReader head(bytes.substr(1));
-    Account read;
-    if (static_cast<uint8_t>(bytes[0]) == kAccountTag) {
-      head(read);
-    } else {
-      head(read.name);
-    }
-    if (!head.ok()) return false;
-    if (account != nullptr) *account = std::move(read);
-    bytes.remove_prefix(1 + head.offset());
-  }
+  if (!TakeAccount(bytes, account)) return false;
   FieldReader reader(bytes);
   auto& restricted = request.emplace<Restricted>();
   if (!bytes.empty() && static_cast<uint8_t>(bytes[0]) == request.index()) {
@@ -504,6 +510,15 @@ bool HasAccount(absl::string_view bytes) {
 bool IsRestoreStep(absl::string_view bytes) {
   static const size_t index = Request(RestoreStep()).index();
   return !bytes.empty() && static_cast<uint8_t>(bytes[0]) == index;
+}
+
+bool StartsLeases(absl::string_view bytes) {
+  static const size_t kinds[] = {
+      Request(LeaseGrant()).index(), Request(LeaseKeepAlive()).index(),
+      Request(Restore()).index(), Request(Import()).index(),
+      Request(RestoreStep()).index()};
+  return TakeAccount(bytes, nullptr) && !bytes.empty() &&
+         std::ranges::count(kinds, static_cast<uint8_t>(bytes[0])) > 0;
 }
 
 const Txn* TxnOf(const Request& request) {

@@ -36,6 +36,8 @@ bool Decode(absl::string_view bytes, Answer& answer);
 // Of an encoded request, which these do not decode.
 bool HasAccount(absl::string_view bytes);
 bool IsRestoreStep(absl::string_view bytes);
+// Whether it may grant or renew a lease.
+bool StartsLeases(absl::string_view bytes);
 
 // Null unless the request is a Txn, also inside a Restricted.
 const Txn* TxnOf(const Request& request);

@@ -235,6 +235,19 @@ TEST_P(ByzantineVoterTest, NoTimestampOfALeaderGivesALockTwoOwners) {
   EXPECT_EQ(OwnersOfALock(4'000, 0, 4'500 * kMillisecond), 1);
 }
 
+TEST_P(ByzantineVoterTest, NoStepOfTheClocksChangesTheTimeLeftOfALease) {
+  Cluster cluster(4, UseOrdered);
+  cluster.Run(10 * kSecond);
+  cluster.Call(0, Etcd(etcd::LeaseGrant{1, 300}), kSecond);
+  for (const Duration step : {600 * kSecond, -600 * kSecond}) {
+    const int64_t before = cluster.replica(0).TimeLeftOf(1);
+    for (int node = 0; node < 4; ++node) cluster.ShiftClock(node, step);
+    cluster.Run(20 * kSecond);
+    for (int node = 0; node < 4; ++node)
+      EXPECT_NEAR(cluster.replica(node).TimeLeftOf(1), before - 20'000, 1'000);
+  }
+}
+
 // The leader orders all ticks, but no write of node 0.
 TEST_P(ByzantineVoterTest, NoLeaderCensorsARenewalUntilItsLockHasExpired) {
   for (const bool is_lease : {false, true}) {
@@ -402,7 +415,6 @@ TEST_P(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
   EXPECT_EQ(cluster.Get(3, "k"), "v");
 }
 
-// Where the clocks disagree, only the leader has a log clock before the first write.
 TEST_P(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
   for (const Duration skew : {Duration{0}, 3 * kSecond}) {
     testing::ChangingCluster group(Mode::kOrdered, 4, kFirstEntryFormat);
@@ -425,6 +437,8 @@ TEST_P(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
     cluster.DropWhere(nullptr);
     cluster.Run(40 * kSecond);
     EXPECT_EQ(cluster.Get(origin, "lock"), "mine") << skew;
+    for (int node = 0; node < 4; ++node)
+      cluster.ShiftClock(node, 3600 * kSecond + 3 * skew);
     cluster.Run(40 * kSecond);
     EXPECT_EQ(cluster.Get(origin, "lock"), "(nil)") << skew;
   }

@@ -115,6 +115,9 @@ struct Campaign {
 // --- The log ---
 
 using sequence::Propose;
+// Beside its numbers: the last time that the origin has known. A TTL counts from no earlier time,
+// even if the leader knows none. Earlier releases leave it 0.
+inline constexpr NumberField kOriginTime{"time", 24, sizeof(uint64_t)};
 
 // "This is the entry at `index`, behind one of `previous_term`." Its instance and payload
 // are those of the entry.

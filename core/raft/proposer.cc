@@ -40,9 +40,10 @@ void Proposer::Submit(Seq seq, const Payload& payload, Effects& effects) {
   const InstanceId id = node_.Instance(seq);
   if (node_.IsLeader()) return Admit(id, queue_.session(), payload, effects);
   if (const std::optional<NodeId> leader = node_.soft.leader) {
-    effects.send.push_back(
-        {NodeSet::Of(*leader),
-         Tell(raft::Propose{node_.term(), queue_.session()}, id, payload)});
+    Message message =
+        Tell(raft::Propose{node_.term(), queue_.session()}, id, payload);
+    kOriginTime.Write(static_cast<uint64_t>(time_.value()), message.digest);
+    effects.send.push_back({NodeSet::Of(*leader), std::move(message)});
   }
 }
 
@@ -110,6 +111,9 @@ void Proposer::HandleProposal(NodeId from, const Message& message,
     effects.faults.push_back(
         {.node = from, .kind = FaultKind::kMalformedPayload, .instance = id});
   } else if (node_.IsLeader()) {
+    if (const uint64_t time = kOriginTime.Read(message.digest);
+        IsPossible(Timestamp(time)))
+      NoteTime(WallTime(static_cast<int64_t>(time)));
     Admit(id, session, message.payload, effects);
   }
 }

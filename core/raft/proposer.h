@@ -6,6 +6,7 @@
 #ifndef DISTDB_CORE_RAFT_PROPOSER_H_
 #define DISTDB_CORE_RAFT_PROPOSER_H_
 
+#include <algorithm>
 #include <cstdint>
 
 #include "core/effects.h"
@@ -37,7 +38,7 @@ class Proposer {
   Time NextDeadline() const;
 
   // The leader stamps writes with this time of the log.
-  void NoteTime(WallTime time) { time_ = time; }
+  void NoteTime(WallTime time) { time_ = std::max(time_, time); }
   InstanceId Propose(const Payload& payload, Effects& effects);
   void HandleProposal(NodeId from, const Message& message, Effects& effects);
   // The leader has sent an entry of this size.

@@ -56,6 +56,12 @@ class LiveStatus final : public ReplicaStatus {
   int64_t LogTime() const override {
     return IsLoading() ? 0 : replica()->LogTime();
   }
+  int64_t TimeLeftOf(int64_t lease) const override {
+    return replica()->TimeLeftOf(lease);
+  }
+  absl::Status CheckKnowsTime() const override {
+    return IsLoading() ? absl::OkStatus() : replica()->CheckKnowsTime();
+  }
   int64_t ExpiriesAhead() const override {
     return IsLoading() ? 0 : replica()->ExpiriesAhead();
   }

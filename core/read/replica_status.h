@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <set>
 
+#include "absl/status/status.h"
 #include "core/store/auth_table.h"
 #include "core/store/history.h"
 #include "core/store/store.h"
@@ -57,7 +58,11 @@ class ReplicaStatus {
 
   // The time of the log, on which keys and leases expire.
   virtual int64_t LogTime() const = 0;
-  // How far that is ahead of the wall clocks.
+  // By the clock that expires it. Requires a lease of the store.
+  virtual int64_t TimeLeftOf(int64_t lease) const = 0;
+  // OK, or why this node grants no TTL.
+  virtual absl::Status CheckKnowsTime() const { return absl::OkStatus(); }
+  // How far LogTime is ahead of the wall clocks.
   virtual int64_t ExpiriesAhead() const = 0;
   // Whether a key lives past its time, also for writes, until f + 1 voters have ticked.
   virtual bool ExpiresByVotes() const = 0;

@@ -26,6 +26,9 @@ class FakeStatus : public ReplicaStatus {
   uint32_t Format() const override { return format_; }
   Duration RequestTimeout() const override { return 5 * kSecond; }
   int64_t LogTime() const override { return 0; }
+  int64_t TimeLeftOf(int64_t lease) const override {
+    return store().leases()->Find(lease)->ends_at - LogTime();
+  }
   int64_t ExpiriesAhead() const override { return 0; }
   bool ExpiresByVotes() const override { return false; }
 

@@ -70,6 +70,7 @@ class ComponentTest : public ::testing::Test {
   void Pass(Duration time) {
     const Time now = time_.now() + time;
     time_.Tick(now, WallTime(now.value()));
+    time_.FollowClocks();
   }
   void Put() {
     writes_.Add({}, Write{{{MutationKind::kPut, "key", "value"}}}, effects_);
@@ -81,7 +82,7 @@ class ComponentTest : public ::testing::Test {
   Store store_;
   HybridClock clock_;
   transfer::Recovery recovery_{config_, {}, protocol_, store_, clock_};
-  Timekeeper time_{1, 0, store_};
+  Timekeeper time_{1, store_};
   ReadQueue reads_{config_, true, time_, store_, recovery_, &protocol_};
   WriteQueue writes_{config_, true,       time_,     store_,
                      &clock_, &recovery_, &protocol_};

@@ -43,18 +43,16 @@ int64_t ExpiryScheduler::FirstExpiry() const {
   return std::min(store_.next_expiry(), FirstLeaseEnd(store_));
 }
 
-bool ExpiryScheduler::IsLeader() const {
+bool ExpiryScheduler::MayExpire() const {
   const std::optional<Leadership> leads = replicator_.Leads();
-  return leads.has_value() && leads->leader == config_.self;
+  return time_.knows_time() && leads.has_value() &&
+         leads->leader == config_.self;
 }
 
 void ExpiryScheduler::NoteLeadership() {
-  const std::optional<Leadership> leads = replicator_.Leads();
-  if (!leads.has_value() || leads->leader != config_.self ||
-      leads->term == led_term_) {
-    return;
-  }
-  led_term_ = leads->term;
+  // No lease is renewed while the time is unknown, so they then get the grace of an election.
+  const uint64_t term = MayExpire() ? replicator_.Leads()->term : 0;
+  if (std::exchange(led_term_, term) == term || term == 0) return;
   must_extend_leases_ = true;
   leases_not_before_ = time_.now();
 }
@@ -70,16 +68,14 @@ bool ExpiryScheduler::HasLogProgressed() const {
 }
 
 Time ExpiryScheduler::NextDeletion() const {
-  if (store_.next_expiry() == kNoExpiry) return kNever;
-  const Time due = time_.now() + WaitFor(store_.next_expiry() +
-                                         Store::kBuriedAfter - store_.time());
-  // A wrong clock must not delete keys that are still valid.
-  return time_.clocks().MajorityAgrees() ? due : std::max(due, not_before_);
+  if (store_.next_expiry() == kNoExpiry || !time_.knows_time()) return kNever;
+  return time_.now() +
+         WaitFor(store_.next_expiry() + Store::kBuriedAfter - store_.time());
 }
 
 Time ExpiryScheduler::NextLeaseProposal() const {
   const int64_t end = FirstLeaseEnd(store_);
-  if (end == kNoExpiry || !IsLeader()) return kNever;
+  if (end == kNoExpiry || !MayExpire()) return kNever;
   const Time earliest =
       std::max({time_.now(), leases_not_before_, not_before_});
   if (must_extend_leases_) return earliest;
@@ -95,13 +91,13 @@ Time ExpiryScheduler::NextProposal() const {
   const Time leases = NextLeaseProposal();
   const int64_t due = std::min(store_.next_expiry(), NextHistoryMark(store_));
   // Any pending write advances the log's time too.
-  if (due == kNoExpiry || !writes_.empty() || !IsLeader()) return leases;
+  if (due == kNoExpiry || !writes_.empty() || !MayExpire()) return leases;
   const Time empty_batch = time_.now() + WaitFor(due - time_.LogTime());
   return std::min(std::max(empty_batch, not_before_), leases);
 }
 
 bool ExpiryScheduler::CanPropose() {
-  DISTDB_CHECK(IsLeader(), "only the leader proposes expiries");
+  DISTDB_CHECK(MayExpire(), "only the leader proposes expiries");
   if (replicator_.Admission().ok() && replicator_.HasRoom()) return true;
   not_before_ = time_.now() + config_.resend_interval;
   return false;

@@ -9,7 +9,7 @@
 // first extends all leases, and proposes an expiry only once it has seen the log
 // make progress past the due time.
 //
-// Invariant: only the leader proposes anything here.
+// Invariant: only the leader proposes anything here, and nothing expires unless the time is known.
 
 #ifndef DISTDB_CORE_REPLICA_EXPIRY_SCHEDULER_H_
 #define DISTDB_CORE_REPLICA_EXPIRY_SCHEDULER_H_
@@ -45,10 +45,8 @@ class ExpiryScheduler {
 
   // In modes without one log, the store follows the wall clock.
   void NoteWallTime() {
-    // If no majority of the clocks agrees, keys are deleted anyway after this long.
-    constexpr Duration kClockWait = 60 * kSecond;
-    store_.TellTime(time_.wall_now().value() / kMillisecond);
-    if (not_before_ == Time()) not_before_ = time_.now() + kClockWait;
+    if (time_.knows_time())
+      store_.TellTime(time_.wall_now().value() / kMillisecond);
   }
   // In modes with one log, to be called after each event.
   void NoteLeadership();
@@ -63,7 +61,8 @@ class ExpiryScheduler {
   }
 
  private:
-  bool IsLeader() const;
+  // Whether this node leads, and knows the time.
+  bool MayExpire() const;
   bool HasLogProgressed() const;
   Time NextDeletion() const;
   Time NextLeaseProposal() const;

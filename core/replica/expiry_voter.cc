@@ -13,7 +13,8 @@ namespace distdb {
 void ExpiryVoter::NoteChanged(const std::vector<int64_t>& leases) {
   if (!configuration_.has_value()) return;
   for (const int64_t id : leases)
-    timers_.Restart(id, store_.leases()->Find(id), time_.now());
+    timers_.Restart(id, store_.leases()->Find(id), time_.now(),
+                    time_.LogTime());
 }
 
 Time ExpiryVoter::ClockDueAt() const {
@@ -75,20 +76,19 @@ void ExpiryVoter::Poll(int faults, Effects& effects) {
   const Time now = time_.now();
   deadline_ = time_.AwaitsTicks() ? now + 2 * kInterval : kNever;
 
-  if (!time_.has_heard_voters()) {
-    // Ticks and writes wait for reports of clocks, and those wake nobody.
-    deadline_ = now + 2 * kInterval;
-    return;
-  }
-  if (!members.voters.Contains(self_)) return configuration_.reset();
+  const bool knew_time = std::exchange(knew_time_, time_.knows_time());
+  if (!knew_time_) return;
   // A reconfiguration drops all votes, and may leave gaps in the writes that are held.
   if (std::exchange(configuration_, members.number) != members.number) {
     timers_.Rebuild(store_.leases(), now, time_.LogTime());
     if (phase_ == Phase::kBarrier) Enter(Phase::kIdle);
     not_before_ = now + quiet_time_;
   }
+  // The others keep timers only to report them.
+  if (!members.voters.Contains(self_)) return;
   const Leadership view = replicator_.Leads().value_or(Leadership());
-  if (std::exchange(view_, view.term) != view.term || !view.leader.has_value())
+  if (std::exchange(view_, view.term) != view.term ||
+      !view.leader.has_value() || !knew_time)
     grace_until_ = now + LeaseTimers::kGrace;
 
   if (phase_ == Phase::kBarrier && replicator_.MayTick()) {

@@ -42,6 +42,7 @@ class ExpiryVoter {
         replicator_(*replicator) {}
 
   Time deadline() const { return deadline_; }
+  const LeaseTimers& timers() const { return timers_; }
 
   void NoteChanged(const std::vector<int64_t>& leases);
   // A state transfer has replaced the store.
@@ -50,8 +51,8 @@ class ExpiryVoter {
   void Poll(int faults, Effects& effects);
 
   void Fields(auto& archive) {
-    archive(timers_, configuration_, view_, grace_until_, phase_, since_,
-            clock_, tick_, seq_, not_before_, deadline_);
+    archive(timers_, configuration_, view_, knew_time_, grace_until_, phase_,
+            since_, clock_, tick_, seq_, not_before_, deadline_);
   }
 
  private:
@@ -74,6 +75,7 @@ class ExpiryVoter {
   std::optional<uint32_t>
       configuration_;  // Unset while the timers are incomplete.
   uint64_t view_ = 0;
+  bool knew_time_ = false;
   Time grace_until_;
 
   Phase phase_ = Phase::kIdle;

@@ -20,13 +20,27 @@ int64_t TtlMs(const Lease& lease) {
          (kSecond / kMillisecond);
 }
 
+Duration Left(const Lease& lease, int64_t log_time) {
+  return std::clamp<int64_t>(lease.ends_at - log_time, 0, TtlMs(lease)) *
+         kMillisecond;
+}
+
 }  // namespace
 
-void LeaseTimers::Restart(int64_t id, const Lease* lease, Time now) {
+std::optional<Time> LeaseTimers::EndOf(int64_t id, uint64_t renewal) const {
+  const auto found = timers_.find(id);
+  if (found == timers_.end() || found->second.renewal != renewal)
+    return std::nullopt;
+  return found->second.ends;
+}
+
+void LeaseTimers::Restart(int64_t id, const Lease* lease, Time now,
+                          int64_t log_time) {
   if (const auto old = timers_.extract(id))
     queue_.erase({old.mapped().due, id});
   if (lease == nullptr) return;
-  timers_[id] = {lease->renewal, now + TtlMs(*lease) * kMillisecond};
+  timers_[id] = {lease->renewal, now + TtlMs(*lease) * kMillisecond,
+                 now + Left(*lease, log_time)};
   Requeue(id);
 }
 
@@ -36,11 +50,12 @@ void LeaseTimers::Rebuild(const Leases* leases, Time now, int64_t log_time) {
   if (leases == nullptr) return;
   for (const auto& [id, lease] : leases->all()) {
     const auto known = old.find(id);
-    const int64_t left = std::clamp<int64_t>(
-        lease.ends_at - log_time + kGrace / kMillisecond, 0, TtlMs(lease));
-    timers_[id] = known != old.end() && known->second.renewal == lease.renewal
-                      ? known->second
-                      : Timer{lease.renewal, now + left * kMillisecond};
+    timers_[id] =
+        known != old.end() && known->second.renewal == lease.renewal
+            ? known->second
+            : Timer{lease.renewal,
+                    now + Left(lease, log_time - kGrace / kMillisecond),
+                    now + Left(lease, log_time)};
     Requeue(id);
   }
 }

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -29,9 +30,11 @@ class LeaseTimers {
   Time NextDue() const {
     return queue_.empty() ? kNever : queue_.begin()->first;
   }
+  // Without any grace. Not set if that renewal has no timer.
+  std::optional<Time> EndOf(int64_t id, uint64_t renewal) const;
 
   // The lease was just created or renewed, or removed if `lease` is null.
-  void Restart(int64_t id, const Lease* lease, Time now);
+  void Restart(int64_t id, const Lease* lease, Time now, int64_t log_time);
   // Queues all leases. One whose renewal was not seen here gets the time that it has left by
   // the log clock plus kGrace, but at most its TTL.
   void Rebuild(const Leases* leases, Time now, int64_t log_time);
@@ -49,9 +52,10 @@ class LeaseTimers {
   struct Timer {
     uint64_t renewal = 0;
     Time due;
+    Time ends;  // By then the timers of other voters may be due.
     bool was_postponed = false;
 
-    void Fields(auto& archive) { archive(renewal, due, was_postponed); }
+    void Fields(auto& archive) { archive(renewal, due, ends, was_postponed); }
   };
 
   std::map<int64_t, Timer> timers_;  // By lease.

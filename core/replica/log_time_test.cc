@@ -14,14 +14,14 @@ namespace {
 TEST(LogTimeTest, DoesNotJumpAtTheFirstTickHoweverOldTheLastEntryIs) {
   for (const Duration age : {kMillisecond, 10 * kSecond, 3600 * kSecond}) {
     Store store;
-    Timekeeper time(4, 1, store);
+    Timekeeper time(4, store);
     const WallTime now(100 * kSecond + age);
     time.Tick(Time(1), now);
     for (const int voter : {1, 2, 3})
-      time.NotePeerClock(NodeId(voter), now, WallTime(0));
+      time.NotePeerClock({NodeId(voter), now}, /*has_log_clock=*/false);
     store.LetTimeGoOn(100'000, {});
     const int64_t before = time.LogTime();
-    time.AdvanceLogClock(/*is_leader=*/false, /*has_reconfigured=*/false);
+    time.FollowLog();
     EXPECT_EQ(before, time.LogTime()) << age;
   }
 }

@@ -99,7 +99,7 @@ bool ReadQueue::HasApplied(Dot dot) const {
 bool ReadQueue::IsInDoubt(const Command& read) const {
   if (!recovery_.HasReachedStart()) return true;
   const transfer::Doubts& doubts = recovery_.transfer().doubts();
-  const bool is_all = recovery_.MayLackAll();
+  const bool is_all = recovery_.MayLackAll() || AwaitsReports();
   if (const Get* get = std::get_if<Get>(&read)) {
     return !get->stale && (is_all || get->AnyKey([&](const std::string& key) {
       return doubts.IsAbout(key);

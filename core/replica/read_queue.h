@@ -12,6 +12,7 @@
 #ifndef DISTDB_CORE_REPLICA_READ_QUEUE_H_
 #define DISTDB_CORE_REPLICA_READ_QUEUE_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -48,6 +49,11 @@ class ReadQueue {
   size_t bytes() const { return bytes_; }
   // No read times out earlier.
   Time timeout_at() const { return timeout_at_; }
+  Time NextDeadline() const {
+    return waiting_.empty() || !AwaitsReports()
+               ? timeout_at_
+               : std::min(timeout_at_, time_.awaits_reports_until());
+  }
 
   void Add(const Request& request, Dot at_least, bool stale, Effects& effects);
   // To be called when the store has changed, after all writes of the step.
@@ -55,7 +61,8 @@ class ReadQueue {
   // Does the same if something else has changed that reads wait for.
   void Poll(Effects& effects) {
     const bool lacked_all = std::exchange(
-        may_lack_all_, recovery_.recall().MayLackAll() || time_.AwaitsTicks());
+        may_lack_all_, recovery_.recall().MayLackAll() || time_.AwaitsTicks() ||
+                           AwaitsReports());
     if (!waiting_.empty() && ((lacked_all && !may_lack_all_) ||
                               replicator_.ReadableUpTo() != readable_)) {
       ServeReady(effects);
@@ -95,6 +102,12 @@ class ReadQueue {
   // Returns false if the value would exceed kJoinedGetsBytesMax.
   bool AddEntry(const Get& get, const std::string& key, ValueReader& reader,
                 Reply& reply);
+  // Whether a read that is not stale would go by an old time.
+  bool AwaitsReports() const {
+    return time_.now() < time_.awaits_reports_until() &&
+           (has_one_log_ ||
+            store_.next_expiry() <= time_.wall_now().value() / kMillisecond);
+  }
   void Serve(ClientId client, RequestId request, const Command& command,
              Effects& effects);
 

@@ -2,10 +2,15 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <functional>
 #include <iterator>
+#include <optional>
+#include <string>
 
 #include "absl/container/inlined_vector.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 
 namespace distdb {
 
@@ -14,26 +19,102 @@ namespace {
 constexpr Duration kOutage = 5 * kSecond;
 constexpr Duration kFirstTicksWithin = 3 * kSecond;
 
+constexpr Duration kReportsWithin = 1500 * kMillisecond;
+constexpr char kUnknownTime[] =
+    "this node does not know the time, so it grants no TTL";
+
 }  // namespace
 
-WallTime Timekeeper::AdvanceLogClock(bool is_leader, bool has_reconfigured) {
-  // All voters whose clocks were known may have left. Every release that can
-  // reconfigure reports its clock, so a new log waits for one of the others.
-  const bool awaits_clock =
-      has_reconfigured && !clocks_.IsAlone() && !clocks_.HasOthers();
-  log_clock_.Tick(now_, LastWrite(), is_leader && !awaits_clock, clocks_);
-  return log_clock();
+bool IsForUnknownTime(const absl::Status& status) {
+  return absl::StartsWith(status.message(), kUnknownTime);
 }
 
-void Timekeeper::NotePeerClock(NodeId voter, WallTime wall_now,
-                               WallTime log_time) {
-  clocks_.Hear(voter, wall_now);
-  const Timestamp reported(static_cast<uint64_t>(log_time.value()));
-  const auto last = reports_.find(voter);
+absl::Status Timekeeper::Refusal(NodeSet peers) const {
+  std::string text = absl::StrCat(kUnknownTime,
+                                  ", and the write was not applied: a majority "
+                                  "of the clocks must agree within a second");
+  for (const NodeId peer : peers) {
+    const std::optional<Duration> ahead = clocks_.AheadOfOwn(peer);
+    if (!ahead.has_value()) {
+      absl::StrAppend(&text, "; node ", peer.value() + 1,
+                      " has not reported its clock lately");
+    } else if (std::abs(*ahead) > kClocksApartMax) {
+      absl::StrAppend(&text, "; the clock of node ", peer.value() + 1, " is ",
+                      (std::abs(*ahead) + kSecond / 2) / kSecond, " s ",
+                      *ahead > 0 ? "ahead of" : "behind", " this node's");
+    }
+  }
+  return absl::UnavailableError(text +
+                                "; correct the clocks, or start more nodes");
+}
+
+void Timekeeper::Tick(Time now, WallTime wall_now) {
+  now_ = now;
+  const Time jumped_at = clocks_.jumped_at();
+  clocks_.Tell(now, wall_now);
+  if (clocks_.jumped_at() != jumped_at) {
+    awaits_reports_until_ = now + kReportsWithin;
+    trusts_own_clock_ = jumped_at == kNever;
+    reports_.clear();
+    has_heard_voters_ = false;
+  }
+  NoteMiddle();
+}
+
+void Timekeeper::NoteMiddle() {
+  if (!clocks_.HasMiddle()) return;
+  awaits_reports_until_ = Time();
+  trusts_own_clock_ = clocks_.Now() == clocks_.Own();
+}
+
+void Timekeeper::NotePeerClock(const PeerClock& report, bool has_log_clock) {
+  if (!clocks_.Hear(report.peer, report.wall_now, report.sent_after)) return;
+  NoteMiddle();
+  if (!has_log_clock) return;
+  const Timestamp reported(static_cast<uint64_t>(report.log_time.value()));
+  const auto last = reports_.find(report.peer);
   if (resumed_at_ != kNever &&
       (last == reports_.end() || now_ > last->second.second + kOutage))
     resumed_at_ = now_;
-  if (IsPossible(reported)) reports_[voter] = {reported, now_};
+  if (IsPossible(reported)) reports_[report.peer] = {reported, now_};
+}
+
+void Timekeeper::NoteChanges() {
+  const auto holds =
+      static_cast<uint8_t>((knows_time_ ? 1 : 0) | (has_heard_voters_ ? 2 : 0) |
+                           (clocks_.HasMiddle() ? 4 : 0));
+  has_news_ |= (holds & ~std::exchange(held_, holds)) != 0;
+}
+
+WallTime Timekeeper::FollowLog() {
+  FollowClocks();
+  log_clock_.Tick(now_, LastWrite(), knows_time_, clocks_);
+  if (knows_time_) last_known_ = log_clock();
+  const WallTime time =
+      std::max(last_known_, WallTime(store_.time() * kMillisecond));
+  return time == WallTime(0) ? Beginning() : time;
+}
+
+WallTime Timekeeper::Beginning() const {
+  // A correct clock has reached this, and nothing can expire by it.
+  if (clocks_.HasMiddle()) return std::max(clocks_.Reached(), WallTime(1));
+  return WallTime(now_ < awaits_reports_until_ ? 0 : 1);
+}
+
+WallTime Timekeeper::FollowProtocol1(int faults) {
+  Timestamp seen = LastWrite();
+  // A Byzantine clock must not keep a restarted node at the time of its last entry, and a new log
+  // begins so late that it need not step.
+  const bool is_new = seen == Timestamp(0) && log_clock() == WallTime(0);
+  if (!clocks_.MajorityAgrees() &&
+      (is_new ? clocks_.HasMiddle()
+              : faults > 0 && clocks_.IsPartlyKnown(faults)))
+    seen = std::max(
+        seen,
+        Timestamp(static_cast<uint64_t>(clocks_.LatestBut(faults).value())));
+  log_clock_.Tick(now_, seen, clocks_.HasMiddle(), clocks_);
+  knows_time_ = true;
+  return log_clock();
 }
 
 WallTime Timekeeper::FollowVoters(NodeSet voters, int faults, bool is_voter) {
@@ -53,13 +134,13 @@ WallTime Timekeeper::FollowVoters(NodeSet voters, int faults, bool is_voter) {
   std::sort(times.begin(), times.end(), std::greater<>());
   const Timestamp vouched =
       std::ssize(times) > faults ? times[faults] : Timestamp(0);
-  log_clock_.Tick(now_, std::max(LastWrite(), vouched),
-                  /*leads=*/clocks_.HasMiddle(), clocks_);
-  if (std::ssize(reports_) + (is_voter ? 1 : 0) > int64_t{2} * faults &&
-      log_clock() != WallTime(0))
+  if (std::ssize(reports_) + (is_voter ? 1 : 0) > int64_t{2} * faults)
     has_heard_voters_ = true;
+  knows_time_ = has_heard_voters_ && clocks_.MajorityAgrees();
+  log_clock_.Tick(now_, std::max(LastWrite(), vouched), knows_time_, clocks_);
   resumed_at_ = std::min(resumed_at_, now_);
-  return has_heard_voters_ && !AwaitsTicks() ? log_clock() : WallTime(0);
+  if (!has_heard_voters_ || AwaitsTicks()) return WallTime(0);
+  return log_clock() == WallTime(0) ? Beginning() : log_clock();
 }
 
 bool Timekeeper::AwaitsTicks() const {
@@ -71,10 +152,10 @@ bool Timekeeper::AwaitsTicks() const {
 int64_t Timekeeper::LogTime() const {
   Timestamp time = log_clock_.time();
   if (time == Timestamp(0)) {
-    if (store_.time() == 0) return wall_now_.value() / kMillisecond;
+    if (store_.time() == 0) return wall_now().value() / kMillisecond;
     // After a restart, this anticipates the first tick.
     LogClock next = log_clock_;
-    next.Tick(now_, LastWrite(), /*leads=*/false, clocks_);
+    next.Tick(now_, LastWrite(), clocks_.MajorityAgrees(), clocks_);
     time = next.time();
   }
   return std::max(store_.time(),

@@ -5,6 +5,9 @@
 //   LogTime    In modes with one log, the time that the leader gives to writes.
 //              Keys and leases expire by it.
 //
+// A node *knows the time* while a majority of the clocks agrees, by recent reports
+// (store/clocks.h). Otherwise it grants no TTL, and expires nothing.
+//
 // In protocol 2 of mode ordered each node stamps its own writes, and hours may pass without
 // a time in the log. So voters report their log clocks, and a node advances its own to the
 // (f + 1)-th largest. It never goes back: a node that was paused reads old reports.
@@ -16,6 +19,8 @@
 #include <map>
 #include <utility>
 
+#include "absl/status/status.h"
+#include "core/event.h"
 #include "core/node_set.h"
 #include "core/store/clocks.h"
 #include "core/store/hybrid_clock.h"
@@ -25,65 +30,91 @@
 
 namespace distdb {
 
+// Whether this is Timekeeper::Refusal.
+bool IsForUnknownTime(const absl::Status& status);
+
 class Timekeeper {
  public:
-  // `liars` is the number of Byzantine voters that the mode tolerates.
-  Timekeeper(int nodes, int liars, const Store& store)
-      : store_(store), clocks_(nodes), log_clock_(liars) {}
+  Timekeeper(int nodes, const Store& store) : store_(store), clocks_(nodes) {}
 
   Time now() const { return now_; }
-  WallTime wall_now() const { return wall_now_; }
+  WallTime wall_now() const { return clocks_.Now(); }
   const Clocks& clocks() const { return clocks_; }
+  bool knows_time() const { return knows_time_; }
+  // What a write with a TTL is answered meanwhile. `peers` are the other voters.
+  absl::Status Refusal(NodeSet peers) const;
+  // Whether recent reports confirm wall_now, or nothing speaks against the own clock.
+  bool TrustsWallNow() const {
+    return clocks_.HasMiddle() || trusts_own_clock_;
+  }
+  // After a start or a jump the peers' reports are due within a second. Until then, reads wait for
+  // them. It is in the past once a majority has reported.
+  Time awaits_reports_until() const { return awaits_reports_until_; }
   // In milliseconds since the Unix epoch.
   int64_t LogTime() const;
   // How far the log's time is ahead of the wall clocks.
   Duration LogOffset() const { return log_clock_.Offset(clocks_); }
 
-  void Tick(Time now, WallTime wall_now) {
-    now_ = now;
-    clocks_.Tell(now, wall_now);
-    wall_now_ = clocks_.Now();
-  }
-  void NotePeerClock(NodeId voter, WallTime wall_now, WallTime log_time);
-  void SetVoters(NodeSet voters, int liars) {
-    clocks_.SetMembers(voters);
-    log_clock_.SetLiars(liars);
-  }
+  void Tick(Time now, WallTime wall_now);
+  void NotePeerClock(const PeerClock& report, bool has_log_clock);
+  void SetVoters(NodeSet voters) { clocks_.SetMembers(voters); }
   // Another machine has this number now.
   void ForgetReport(NodeId voter) { reports_.erase(voter); }
-  // Returns the time for the next write, or 0 while a new log has none.
-  WallTime AdvanceLogClock(bool is_leader, bool has_reconfigured);
-  // The same for protocol 2. It returns 0 until 2f + 1 voters have reported, of which this
-  // node may be one: a stamp that is too old would make a key expire early.
+
+  // --- The mode calls one of these after each Tick and report. ---
+
+  // Without a log.
+  void FollowClocks() { knows_time_ = clocks_.MajorityAgrees(); }
+  // In mode raft. Returns the time for the next entry, which is the last one that was known.
+  WallTime FollowLog();
+  // In protocol 1, whose followers bound the leader's time (ordered/times.h). It does without
+  // agreement, and returns 0 while a new log has no time.
+  WallTime FollowProtocol1(int faults);
+  // In protocol 2. It returns 0, and so holds all writes back, until 2f + 1 voters have reported
+  // since the last jump, of which this node may be one: the stamp also dates the history.
   WallTime FollowVoters(NodeSet voters, int faults, bool is_voter);
-  bool has_heard_voters() const { return has_heard_voters_; }
+
   // After an outage the store has keys whose time is long past. Requests wait a moment for
   // the first ticks, or they would read and revive those keys.
   bool AwaitsTicks() const;
   WallTime log_clock() const {
     return WallTime(static_cast<int64_t>(log_clock_.time().value()));
   }
+  // After each of those.
+  void NoteChanges();
+  // Whether anything may go on that has waited for the time, since the last TakeNews.
+  bool has_news() const { return has_news_; }
+  bool TakeNews() { return std::exchange(has_news_, false); }
 
   void Fields(auto& archive) {
-    archive(now_, wall_now_, clocks_, log_clock_, reports_, has_heard_voters_,
-            resumed_at_);
+    archive(now_, clocks_, log_clock_, knows_time_, last_known_,
+            trusts_own_clock_, awaits_reports_until_, reports_,
+            has_heard_voters_, resumed_at_, held_, has_news_);
   }
 
  private:
   Timestamp LastWrite() const {
     return Timestamp(static_cast<uint64_t>(store_.time()) * kMillisecond);
   }
+  void NoteMiddle();
+  // For the entries of a log that has never had a time. 0 while reports are due.
+  WallTime Beginning() const;
 
   const Store& store_;
   Time now_;
-  WallTime wall_now_;
   Clocks clocks_;
   LogClock log_clock_;
+  bool knows_time_ = false;
+  WallTime last_known_;
+  bool trusts_own_clock_ = true;
+  Time awaits_reports_until_;
   std::map<NodeId, std::pair<Timestamp, Time>>
       reports_;  // Log clocks, and when they came.
   bool has_heard_voters_ = false;
   // When this node began to follow the voters, or last heard one after a silence.
   Time resumed_at_ = kNever;
+  uint8_t held_ = 0;  // The conditions of the last NoteChanges.
+  bool has_news_ = false;
 };
 
 }  // namespace distdb

@@ -5,40 +5,67 @@
 namespace distdb {
 namespace {
 
-TEST(TimekeeperTest, ANewLogWaitsForASecondClockAfterAReconfiguration) {
-  Store store;
-  Timekeeper time(3, 0, store);
-  for (int i = 1; i <= 100; ++i) {
-    time.Tick(Time(i * kSecond), WallTime(i * kSecond));
-    EXPECT_EQ(time.AdvanceLogClock(true, /*has_reconfigured=*/true),
-              WallTime(0));
-  }
-  time.NotePeerClock(NodeId(1), WallTime(100 * kSecond), WallTime(0));
-  EXPECT_EQ(time.AdvanceLogClock(true, true), WallTime(100 * kSecond));
+void Report(Timekeeper& time, int voter, WallTime wall, WallTime log) {
+  time.NotePeerClock({NodeId(voter), wall, {}, log}, /*has_log_clock=*/true);
 }
 
-TEST(TimekeeperTest, NoByzantineClockKeepsARestartedVoterAtItsLastEntry) {
-  for (const Duration down : {300 * kMillisecond, 50 * kSecond}) {
-    Store store;
-    store.LetTimeGoOn(100'000, {});
-    Timekeeper time(4, 1, store);
-    const WallTime now(100 * kSecond + down);
-    time.Tick(Time(1), now);
-    time.NotePeerClock(NodeId(1), WallTime(kSecond), WallTime(kSecond));
-    EXPECT_EQ(time.FollowVoters(NodeSet::FirstN(4), 1, /*is_voter=*/true),
-              WallTime(0));
-    time.NotePeerClock(NodeId(2), now, now);
-    EXPECT_EQ(time.FollowVoters(NodeSet::FirstN(4), 1, true), now);
+TEST(TimekeeperTest, NoWaitMakesANodeTrustItsOwnClock) {
+  Store store;
+  store.LetTimeGoOn(100'000, {});
+  Timekeeper time(3, store);
+  for (int i = 0; i <= 100; ++i) {
+    time.Tick(Time(i * kSecond), WallTime((9'000 + i) * kSecond));
+    if (i % 2 == 0) Report(time, 1, WallTime((200 + i) * kSecond), {});
+    EXPECT_EQ(time.FollowLog(), WallTime(100 * kSecond));
+    EXPECT_FALSE(time.knows_time());
   }
+  Report(time, 2, WallTime(300 * kSecond), {});
+  EXPECT_EQ(time.FollowLog(), WallTime(300 * kSecond));
+  EXPECT_TRUE(time.knows_time());
+}
+
+TEST(TimekeeperTest, ASuspensionOfAnyLengthCountsOnceThePeersHaveReported) {
+  for (const Duration length : {200 * kMillisecond, 25 * kSecond}) {
+    Store store;
+    Timekeeper time(3, store);
+    const WallTime before(100 * kSecond);
+    time.Tick(Time(1), before);
+    Report(time, 1, before, {});
+    EXPECT_EQ(time.FollowLog(), before);
+    time.Tick(Time(2), before + length);
+    EXPECT_EQ(time.FollowLog(), before);
+    EXPECT_FALSE(time.knows_time() || time.TrustsWallNow());
+    Report(time, 1, before + length, {});
+    EXPECT_EQ(time.FollowLog(), before + length);
+  }
+}
+
+TEST(TimekeeperTest, AWrongClockInABareQuorumLeavesTheTimeUnknown) {
+  Store store;
+  store.LetTimeGoOn(100'000, {});
+  Timekeeper time(4, store);
+  const WallTime now(150 * kSecond);
+  const auto follow = [&] {
+    return time.FollowVoters(NodeSet::FirstN(4), 1, /*is_voter=*/true);
+  };
+  time.Tick(Time(1), now);
+  Report(time, 1, WallTime(kSecond), {});
+  EXPECT_EQ(follow(), WallTime(0));
+  Report(time, 2, now, {});
+  EXPECT_EQ(follow(), WallTime(100 * kSecond));
+  EXPECT_FALSE(time.knows_time());
+  Report(time, 3, now, {});
+  EXPECT_EQ(follow(), now);
+  EXPECT_TRUE(time.knows_time());
 }
 
 TEST(TimekeeperTest, TheLogClockFollowsTwoVotersForwardAndNoneBack) {
   Store store;
-  Timekeeper time(4, 1, store);
+  Timekeeper time(4, store);
   const WallTime now(100 * kSecond);
   time.Tick(Time(1), now);
   const auto report = [&](int voter, Duration ahead) {
-    time.NotePeerClock(NodeId(voter), now, now + ahead);
+    Report(time, voter, now, now + ahead);
     return time.FollowVoters(NodeSet::FirstN(4), 1, /*is_voter=*/true) - now;
   };
   report(1, 0);
@@ -52,12 +79,11 @@ TEST(TimekeeperTest, ARemovedVotersReportGoesWhenItsFaultIsNoLongerTolerated) {
   for (const int faults : {1, 2}) {
     const int voters = 3 * faults + 1;
     Store store;
-    Timekeeper time(voters, faults, store);
+    Timekeeper time(voters, store);
     const WallTime now(100 * kSecond);
     time.Tick(Time(1), now);
     for (int voter = 1; voter < voters; ++voter)
-      time.NotePeerClock(NodeId(voter), now,
-                         voter > 2 * faults ? now + 3600 * kSecond : now);
+      Report(time, voter, now, voter > 2 * faults ? now + 3600 * kSecond : now);
     EXPECT_EQ(time.FollowVoters(NodeSet::FirstN(voters), faults, true), now);
     EXPECT_EQ(time.FollowVoters(NodeSet::FirstN(voters - 1), faults - 1, true),
               now);

@@ -16,6 +16,7 @@
 #include "core/etcd/apply.h"
 #include "core/node_set.h"
 #include "core/replica/expiry_wait.h"
+#include "core/store/batch.h"
 #include "core/store/entry.h"
 #include "core/store/transaction_codec.h"
 #include "core/types.h"
@@ -80,6 +81,31 @@ absl::Status CheckValuesRead(const Transaction& transaction,
     }
   }
   return status;
+}
+
+size_t BytesInBatch(const Command& command) {
+  if (const auto* const transaction = std::get_if<Transaction>(&command))
+    return 1 + EncodedBytes(*transaction);
+  size_t bytes = 0;
+  for (const Mutation& each : std::get<Write>(command).mutations)
+    bytes += EncodedBytes(each);
+  return bytes;
+}
+
+bool SetsTtl(const Command& command) {
+  const auto has_ttl = [](const auto& each) {
+    return each.expiry.kind == Expiry::Kind::kIn ||
+           each.expiry.kind == Expiry::Kind::kAt;
+  };
+  if (const auto* const write = std::get_if<Write>(&command))
+    return std::ranges::any_of(write->mutations, has_ttl);
+  const auto* const transaction = std::get_if<Transaction>(&command);
+  return transaction != nullptr &&
+         std::ranges::any_of(
+             transaction->operations, [&](const Operation& each) {
+               return has_ttl(each) || (each.kind == OperationKind::kEtcd &&
+                                        etcd::StartsLeases(each.value));
+             });
 }
 
 absl::Status CheckWrite(const Write& write, const Config& config) {

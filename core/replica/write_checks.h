@@ -26,6 +26,11 @@ absl::Status ResolveExpiries(std::vector<Mutation>& mutations,
                              const Config& config, const Store& store,
                              const Replicator& replicator);
 
+// What a write or a transaction takes there, at least.
+size_t BytesInBatch(const Command& command);
+// Whether it gives a key an expiry, or grants or renews a lease.
+bool SetsTtl(const Command& command);
+
 }  // namespace distdb
 
 #endif  // DISTDB_CORE_REPLICA_WRITE_CHECKS_H_

@@ -163,23 +163,39 @@ absl::Status WriteQueue::Admission() const {
       "the membership is changing, so the write was not applied; retry");
 }
 
+absl::Status WriteQueue::Review(const Command& command,
+                                size_t& range_compares) const {
+  const Members* const members = Protocol2Configuration(config_, replicator_);
+  if (members == nullptr) return absl::OkStatus();
+  // Voters would reject the whole batch.
+  WriteReview review(*members, config_.self,
+                     members->NextFormat(config_.entry_format));
+  if (const auto* const write = std::get_if<Write>(&command)) {
+    review.Add(*write);
+  } else {
+    review.Add(std::get<Transaction>(command));
+  }
+  range_compares = review.range_compares();
+  return review.Verdict();
+}
+
+bool WriteQueue::IsInvalid(const Command& command) const {
+  const auto* const write = std::get_if<Write>(&command);
+  const absl::Status status =
+      write != nullptr
+          ? CheckWrite(*write, config_)
+          : CheckTransaction(std::get<Transaction>(command), config_);
+  size_t range_compares = 0;
+  return !status.ok() || !Review(command, range_compares).ok() ||
+         (write != nullptr && has_one_log_ && SetsTtl(command)) ||
+         kBatchHeaderBytes + BytesInBatch(command) > config_.payload_bytes_max;
+}
+
 BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
                                 Kind kind, size_t bytes, size_t mutations,
                                 Effects& effects) {
   size_t range_compares = 0;
-  if (const Members* const members =
-          Protocol2Configuration(config_, replicator_)) {
-    // Voters would reject the whole batch.
-    WriteReview review(*members, config_.self,
-                       members->NextFormat(config_.entry_format));
-    if (const auto* const write = std::get_if<Write>(&request.command)) {
-      review.Add(*write);
-    } else {
-      review.Add(std::get<Transaction>(request.command));
-    }
-    validity.Update(review.Verdict());
-    range_compares = review.range_compares();
-  }
+  validity.Update(Review(request.command, range_compares));
   const size_t with_account =
       bytes +
       (request.account.has_value() ? EncodedBytes(*request.account) : 0);
@@ -204,7 +220,8 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
     open_.emplace_back();
   }
   Batch& batch = open_.back();
-  batch.range_compares += static_cast<uint32_t>(range_compares);
+  batch.range_compares += static_cast<uint16_t>(range_compares);
+  batch.sets_ttl |= SetsTtl(request.command);
   batch.writes.push_back({request.client, request.request,
                           static_cast<uint32_t>(mutations), deadline, kind});
   open_bytes_ +=
@@ -243,6 +260,15 @@ void WriteQueue::Propose(Effects& effects) {
     }
     refuse_at_ = kNever;
     if (!may_propose || !replicator_.HasRoom()) return;
+    // The quorum that the write needs also reports its clocks. Mode broadcast needs none.
+    if (config_.mode == Mode::kBracha && !time_.TrustsWallNow()) return;
+    // The TtlGate has let it pass, but since then the machine may have been suspended. No later
+    // write may overtake it.
+    if (has_one_log_ && open_.front().sets_ttl && !time_.knows_time()) {
+      for (; !open_.empty(); DropFirstOpen(effects))
+        Fail(open_.front(), time_.Refusal(NodeSet()), effects);
+      return;
+    }
     if (recovery_.recall().IsUnderWay() && replicator_.HasVotesAhead()) return;
     Batch& batch = proposed_.emplace_back(std::move(open_.front()));
     open_.pop_front();

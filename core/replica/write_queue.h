@@ -66,6 +66,8 @@ class WriteQueue {
   Time timeout_at() const { return timeout_at_; }
   Time NextDeadline() const { return std::min(timeout_at_, refuse_at_); }
 
+  // Whether Add is sure to refuse this write, however long it waits.
+  bool IsInvalid(const Command& command) const;
   void Add(const Request& request, const Write& write, Effects& effects);
   void Add(const Request& request, const Transaction& transaction,
            Effects& effects);
@@ -114,7 +116,8 @@ class WriteQueue {
 
     Seq seq;
     Payload payload;  // As proposed. Unset where the leader adds the timestamp.
-    uint32_t range_compares = 0;
+    uint16_t range_compares = 0;
+    bool sets_ttl = false;
     uint32_t answered = 0;  // Caches FirstUnanswered, and is not recorded.
 
     size_t FirstUnanswered() {
@@ -123,7 +126,7 @@ class WriteQueue {
       return answered;
     }
     void Fields(auto& archive) {
-      archive(builder, writes, range_compares, seq, payload);
+      archive(builder, writes, range_compares, sets_ttl, seq, payload);
     }
   };
   static_assert(sizeof(Waiting) <= kWaitingWriteBytes);
@@ -134,6 +137,7 @@ class WriteQueue {
   // Returns where to add the request, or null if it has refused the request.
   BatchBuilder* Admit(const Request& request, absl::Status validity, Kind kind,
                       size_t bytes, size_t mutations, Effects& effects);
+  absl::Status Review(const Command& command, size_t& range_compares) const;
   absl::Status CheckRoom(Kind kind, size_t bytes, size_t mutations) const;
   absl::Status Admission() const;
   bool ProposeRecovered(Effects& effects);

@@ -424,9 +424,7 @@ void MvccCalls::Handle(const Context& context, TimeToLive call) {
               return host_.Fail(context.stream, PermissionDenied());
             LeaseStatus status{.id = call.lease};
             if (const Lease* lease = view->leases()->Find(call.lease)) {
-              status.ttl = std::max<int64_t>(
-                               lease->ends_at - host_.status().LogTime(), 0) /
-                           kMsPerSecond;
+              status.ttl = host_.status().TimeLeftOf(call.lease) / kMsPerSecond;
               status.granted_ttl = lease->ttl;
               if (call.keys)
                 status.keys.assign(lease->keys.begin(), lease->keys.end());

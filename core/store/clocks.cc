@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <limits>
+#include <optional>
+#include <utility>
 
 #include "core/node_set.h"
 #include "core/store/hybrid_clock.h"
@@ -19,13 +20,7 @@ bool IsPossibleOffset(Duration ahead) {
   return ahead >= -(int64_t{1} << 61) && ahead < kEnd.value();
 }
 
-constexpr Duration kUntold = std::numeric_limits<Duration>::min();
-
 }  // namespace
-
-Clocks::Clocks(int nodes) : nodes_(nodes) {
-  for (const NodeId node : NodeSet::FirstN(nodes)) told_[node] = kUntold;
-}
 
 void Clocks::SetMembers(NodeSet members) {
   nodes_ = members.size();
@@ -36,19 +31,43 @@ void Clocks::SetMembers(NodeSet members) {
 
 void Clocks::Tell(Time now, WallTime wall_now) {
   now_ = now;
-  own_ = (IsPossible(wall_now) ? wall_now.value() : 0) - now.value();
+  const Duration before = std::exchange(
+      own_, (IsPossible(wall_now) ? wall_now.value() : 0) - now.value());
+  if (jumped_at_ == kNever) {
+    jumped_at_ = now;
+  } else if (std::abs(own_ - before) > kJumpMin) {
+    jumped_at_ = counts_from_ = now;
+    told_.clear();
+    Order();
+  }
+  if (now - kReportLife > counts_from_) counts_from_ = now - kReportLife;
+  if (oldest_ >= counts_from_) return;
+  std::erase_if(told_, [this](const auto& told) {
+    return told.second.sent_after < counts_from_;
+  });
+  Order();
 }
 
-void Clocks::Hear(NodeId peer, WallTime wall_now) {
-  if (!IsPossible(wall_now)) return;
-  told_[peer] = wall_now.value() - now_.value();
+bool Clocks::Hear(NodeId peer, WallTime wall_now, Time sent_after) {
+  sent_after = std::min(sent_after, now_);
+  if (sent_after < counts_from_) return false;
+  if (IsPossible(wall_now))
+    told_[peer] = {wall_now.value() - now_.value(), sent_after};
   Order();
+  return true;
+}
+
+std::optional<Duration> Clocks::AheadOfOwn(NodeId peer) const {
+  if (!told_.contains(peer)) return std::nullopt;
+  return told_.at(peer).ahead - own_;
 }
 
 bool Clocks::Order() {
   others_.clear();
-  for (const auto& [node, ahead] : told_) {
-    if (ahead != kUntold) others_.push_back(ahead);
+  oldest_ = kNever;
+  for (const auto& [node, report] : told_) {
+    others_.push_back(report.ahead);
+    oldest_ = std::min(oldest_, report.sent_after);
   }
   std::sort(others_.begin(), others_.end());
   return IsPossibleOffset(own_) &&
@@ -89,8 +108,7 @@ WallTime Clocks::Now() const {
 
 Duration Clocks::OffsetOf(NodeId peer) const {
   const auto told = told_.find(peer);
-  const bool has_told = told != told_.end() && told->second != kUntold;
-  return has_told ? Offset(told->second) : 0;
+  return told == told_.end() ? 0 : Offset(told->second.ahead);
 }
 
 Duration Clocks::Offset(Duration ahead) const {

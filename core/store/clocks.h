@@ -4,6 +4,10 @@
 // taken to go on as this node's monotonic clock does. What is told takes a while to
 // come, so that a peer's clock seems to be behind by that.
 //
+// A report counts for kReportLife. None counts that was sent before this node's two clocks last
+// jumped against each other: the node cannot tell a step of its wall clock from a suspension, which
+// its monotonic clock has missed.
+//
 // The clock in the middle is right while more than half of those that are known are
 // right. Of an even number two are in the middle, and the truth lies between them:
 //
@@ -19,6 +23,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "core/node_set.h"
@@ -31,7 +36,10 @@ inline constexpr Duration kClocksApartMax = kSecond;
 
 class Clocks {
  public:
-  explicit Clocks(int nodes);
+  static constexpr Duration kReportLife = 10 * kSecond;
+  static constexpr Duration kJumpMin = 100 * kMillisecond;
+
+  explicit Clocks(int nodes) : nodes_(nodes) {}
 
   // These are the members now.
   void SetMembers(NodeSet members);
@@ -39,8 +47,13 @@ class Clocks {
 
   // This node's own clock, on each Tick.
   void Tell(Time now, WallTime wall_now);
-  // That of a peer. What no clock shows is not followed (hybrid_clock.h).
-  void Hear(NodeId peer, WallTime wall_now);
+  // That of a peer. What no clock shows is not followed (hybrid_clock.h). See PeerClock for
+  // `sent_after`. Returns whether the report is recent enough.
+  bool Hear(NodeId peer, WallTime wall_now, Time sent_after = kNever);
+  // When the two clocks have last jumped, or were first read.
+  Time jumped_at() const { return jumped_at_; }
+  // How far that clock is ahead of the own one, if it has a report that counts.
+  std::optional<Duration> AheadOfOwn(NodeId peer) const;
 
   bool HasMiddle() const { return 2 * Known() > nodes_; }
   // `time` if it lies in the middle, and else the end that is nearer. Requires
@@ -56,7 +69,6 @@ class Clocks {
   WallTime LatestBut(int liars) const {
     return WallTime(now_.value() + At(std::max(Known() - 1 - liars, 0)));
   }
-  bool HasOthers() const { return !others_.empty(); }
   // Whether more clocks are known than may be false, but not all.
   bool IsPartlyKnown(int liars) const {
     return Known() > liars && Known() < nodes_;
@@ -75,13 +87,20 @@ class Clocks {
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(nodes_, now_, own_, told_);
+    archive(nodes_, now_, own_, told_, jumped_at_, counts_from_);
     if constexpr (requires { archive.Fail(); }) {
       if (nodes_ < 1 || !Order()) archive.Fail();
     }
   }
 
  private:
+  struct Report {
+    Duration ahead = 0;
+    Time sent_after;
+
+    void Fields(auto& archive) { archive(ahead, sent_after); }
+  };
+
   // Sorts what was told. False: no clocks are like that.
   bool Order();
   int Majority() const { return nodes_ / 2 + 1; }
@@ -96,8 +115,11 @@ class Clocks {
   Time now_;
   // How far wall clocks are ahead of this node's monotonic one.
   Duration own_ = 0;
-  std::map<NodeId, Duration> told_;  // Of each node; kUntold: nothing yet.
-  std::vector<Duration> others_;     // The same, ascending.
+  std::map<NodeId, Report> told_;
+  std::vector<Duration> others_;  // The same, ascending.
+  Time oldest_ = kNever;          // Their least `sent_after`.
+  Time jumped_at_ = kNever;
+  Time counts_from_;  // No report that was sent earlier counts.
 };
 
 }  // namespace distdb

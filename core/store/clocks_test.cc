@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/fields.h"
@@ -71,6 +72,28 @@ TEST(ClocksTest, TimePassesWithoutNews) {
   EXPECT_EQ(clocks.Now(), Wall(1'001));
 }
 
+TEST(ClocksTest, ReportsGoStale) {
+  Clocks clocks = Showing(3, {1'000, 1'000, 1'000});
+  clocks.Tell(kNow + Clocks::kReportLife, Wall(1'000) + Clocks::kReportLife);
+  EXPECT_TRUE(clocks.MajorityAgrees());
+  clocks.Tell(kNow + Clocks::kReportLife + 1,
+              Wall(1'000) + Clocks::kReportLife);
+  EXPECT_FALSE(clocks.HasMiddle());
+  EXPECT_FALSE(clocks.Hear(NodeId(1), Wall(1'000), kNow));
+}
+
+TEST(ClocksTest, OnlyReportsThatWereSentAfterAJumpCount) {
+  for (const int64_t wall : {975, 1'025}) {
+    Clocks clocks = Showing(3, {1'000, 1'000, 1'000});
+    clocks.Tell(kNow + 1, Wall(wall));
+    for (const int peer : {1, 2})
+      EXPECT_FALSE(clocks.Hear(NodeId(peer), Wall(1'000), kNow));
+    EXPECT_FALSE(clocks.HasMiddle());
+    EXPECT_TRUE(clocks.Hear(NodeId(1), Wall(wall), kNow + 1));
+    EXPECT_TRUE(clocks.MajorityAgrees());
+  }
+}
+
 TEST(ClocksTest, WhatNoClockShowsIsNotFollowed) {
   Clocks clocks(3);
   clocks.Tell(kNow, Wall(1'000));
@@ -83,7 +106,9 @@ TEST(ClocksTest, ASavedStateWithAnImpossibleOffsetIsRefused) {
   const auto is_read = [](Duration own, Duration peer) {
     std::string bytes;
     FieldWriter writer(&bytes);
-    writer(3, kNow, own, std::map<NodeId, Duration>{{NodeId(1), peer}});
+    using Report = std::pair<Duration, Time>;
+    writer(3, kNow, own, std::map<NodeId, Report>{{NodeId(1), {peer, kNow}}},
+           kNow, kNow);
     Clocks clocks(3);
     return ReadAll(bytes, clocks);
   };

@@ -6,13 +6,9 @@
 // lasts as long as it was told, whatever one clock does.
 //
 // Only where a majority of the clocks has gone far beyond it, as after a night without
-// power, it steps forward at once. So it does when a node first learns the clocks,
-// however small the step. It never goes back. A node that is alone has only its
-// own clock, which it believes as it starts.
-//
-// A new log begins with a time on which the clocks of a majority agree. Until then its
-// leader waits, and takes no writes. After kPatience it takes the latest of the clocks
-// that it knows: so the time need not step forward later, when keys may end by it.
+// power, it steps forward at once. So it does whenever a node comes to know the time,
+// however small the step: that counts an outage or a suspension. It never goes back. A
+// node that is alone has only its own clock, which it believes as it starts.
 
 #ifndef DISTDB_CORE_STORE_LOG_CLOCK_H_
 #define DISTDB_CORE_STORE_LOG_CLOCK_H_
@@ -28,42 +24,29 @@ namespace distdb {
 class LogClock {
  public:
   static constexpr int64_t kFollowsBy = 1'000;
-  static constexpr Duration kPatience = 3 * kSecond;
 
-  // `liars`: so many of the nodes may lie about their clocks.
-  explicit LogClock(int liars = 0) : liars_(liars) {}
-  void SetLiars(int liars) { liars_ = liars; }
-
-  // It is `now`, and `seen` is the latest time that the log has; 0: none. `leads`: this
-  // node leads, so that a new log waits for its clock.
-  void Tick(Time now, Timestamp seen, bool leads, const Clocks& clocks);
+  // It is `now`, and `seen` is the latest time that the log has; 0: none. It follows `clocks`
+  // only if it `knows_time`, which requires that they have a middle.
+  void Tick(Time now, Timestamp seen, bool knows_time, const Clocks& clocks);
 
   // What the last Tick made of it. 0: it is not known yet.
   Timestamp time() const { return time_; }
 
-  // How far it is ahead of the wall clocks, or behind: below 0. 0: they agree, or too
-  // few are known.
+  // How far it is ahead of the wall clocks, or behind: below 0. 0: they agree, or the time is
+  // not known.
   Duration Offset(const Clocks& clocks) const;
 
   // See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(liars_, time_, now_, waits_until_, is_set_);
-    if constexpr (requires { archive.Fail(); }) {
-      if (liars_ < 0) archive.Fail();
-    }
+    archive(time_, now_, is_set_);
   }
 
  private:
-  // The time with which a new log begins, or 0: it is too early to tell.
-  Timestamp Beginning(bool leads, const Clocks& clocks);
-
-  int liars_;
   Timestamp time_;
   Time now_;
   bool is_set_ =
       false;  // By the clocks, and not only by an entry of unknown age.
-  Time waits_until_ = kNever;  // The leader of a new log.
 };
 
 }  // namespace distdb

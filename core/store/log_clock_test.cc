@@ -28,27 +28,15 @@ class LogClockTest : public ::testing::Test {
     for (uint32_t i = 1; i < 3 && hears_; ++i) {
       clocks_.Hear(NodeId(i), Wall(now_ + ahead_[i]));
     }
-    clock_.Tick(Time(now_ * kSecond), seen_, leads_, clocks_);
+    clock_.Tick(Time(now_ * kSecond), seen_, clocks_.MajorityAgrees(), clocks_);
     return clock_.time();
   }
 
-  bool leads_ = false;
   bool hears_ = true;
   int64_t now_ = 0;
   Clocks clocks_{3};
   LogClock clock_;
 };
-
-TEST_F(LogClockTest, WhereNodesLieNoLogBeginsByOneClock) {
-  clock_.SetLiars(1);
-  leads_ = true;
-  hears_ = false;
-  ahead_[0] += kHour;
-  EXPECT_EQ(After(0), Timestamp(0));
-  EXPECT_EQ(After(60), Timestamp(0));
-  hears_ = true;
-  EXPECT_EQ(After(0), At(1'060));
-}
 
 TEST_F(LogClockTest, OneClockNeverMovesIt) {
   EXPECT_EQ(After(0), At(1'000));
@@ -84,31 +72,12 @@ TEST_F(LogClockTest, ItFollowsSmallDifferencesSlowlyAndNoFurther) {
 }
 
 TEST_F(LogClockTest, ANewLogBeginsWhenAMajorityAgrees) {
-  leads_ = true;
-  clocks_.Hear(NodeId(1), Wall(kHour));
-  hears_ = false;
+  ahead_[1] += kHour;
+  ahead_[2] -= 100;
   EXPECT_EQ(After(0), Timestamp(0));
-  hears_ = true;
-  EXPECT_EQ(After(1), At(1'001));
-}
-
-TEST_F(LogClockTest, WhereNoneAgreeTheLatestBeginsANewLogSoThatItNeverSteps) {
-  leads_ = true;
-  clocks_.Hear(NodeId(1), Wall(kHour));
-  hears_ = false;
-  EXPECT_EQ(After(0), Timestamp(0));
-  EXPECT_EQ(After(2), Timestamp(0));
-  EXPECT_EQ(After(1), At(kHour + 3));
-  hears_ = true;
-  EXPECT_LE(After(1), At(kHour + 4));
-}
-
-TEST_F(LogClockTest, OnlyTheLeaderGuessesWhatANewLogBeginsWith) {
-  hears_ = false;
-  EXPECT_EQ(After(0), Timestamp(0));
-  EXPECT_EQ(After(100), Timestamp(0));
-  leads_ = true;  // And nobody tells a clock.
-  EXPECT_EQ(After(1), At(1'101));
+  EXPECT_EQ(After(60), Timestamp(0));
+  ahead_[2] += 100;
+  EXPECT_EQ(After(1), At(1'061));
 }
 
 TEST_F(LogClockTest, WithoutOthersItGoesOnFromTheLog) {
@@ -126,10 +95,10 @@ TEST(LogClockAloneTest, BelievesItsClockAsItStarts) {
   Clocks clocks(1);
   LogClock clock;
   clocks.Tell(Time(1), Wall(5'000));
-  clock.Tick(Time(1), At(1'000), /*leads=*/true, clocks);
+  clock.Tick(Time(1), At(1'000), /*knows_time=*/true, clocks);
   EXPECT_EQ(clock.time(), At(5'000));
   clocks.Tell(Time(1 + kSecond), Wall(5'001 + kHour));
-  clock.Tick(Time(1 + kSecond), At(5'000), /*leads=*/true, clocks);
+  clock.Tick(Time(1 + kSecond), At(5'000), /*knows_time=*/true, clocks);
   EXPECT_LE(clock.time(), At(5'002));
 }
 
@@ -140,25 +109,10 @@ TEST(RestartedLogClockTest, DoesNotLagByTheAgeOfTheLastEntry) {
     clocks.Tell(Time(1), WallTime(kWall));
     LogClock clock;
     const Timestamp seen(static_cast<uint64_t>(kWall - age));
-    clock.Tick(Time(1), seen, /*leads=*/false, clocks);
+    clock.Tick(Time(1), seen, clocks.MajorityAgrees(), clocks);
     clocks.Hear(NodeId(1), WallTime(kWall));
-    clock.Tick(Time(1), seen, /*leads=*/false, clocks);
+    clock.Tick(Time(1), seen, clocks.MajorityAgrees(), clocks);
     EXPECT_EQ(clock.time().value(), uint64_t{kWall}) << age;
-  }
-}
-
-TEST(ByzantineClockTest, DoesNotMoveTheTimeOfARestartedNode) {
-  const WallTime now(1'000'000 * kSecond);
-  const Timestamp last_entry(999'000 * kSecond);
-  for (const Duration lie : {-2'000'000 * kSecond, -3'600 * kSecond,
-                             -500 * kSecond, 3'600 * kSecond}) {
-    Clocks clocks(4);
-    clocks.Tell(Time(kSecond), now);
-    clocks.Hear(NodeId(1), now);
-    clocks.Hear(NodeId(2), now + lie);
-    LogClock clock(/*liars=*/1);
-    clock.Tick(Time(kSecond), last_entry, /*leads=*/true, clocks);
-    EXPECT_EQ(clock.time(), Timestamp(now.value())) << lie;
   }
 }
 

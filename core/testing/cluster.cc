@@ -205,6 +205,14 @@ void Cluster::Sync(int node) {
   Step(node, Persisted{token});
 }
 
+void Cluster::TellClock(int from, int to) {
+  Step(to,
+       PeerClock{NodeId(from), WallTime(now_.value() + nodes_[from].clock),
+                 alive(from) ? nodes_[from].replica->Marks()
+                             : std::vector<StateMark>(),
+                 alive(from) ? nodes_[from].replica->LogClock() : WallTime(0)});
+}
+
 bool Cluster::DeliverOne() {
   if (network_.empty()) return false;
   const InFlight sent = std::move(network_.front());
@@ -212,13 +220,7 @@ bool Cluster::DeliverOne() {
   if (alive(sent.to)) {
     Vote* const vote = VoteOf(sent.from, sent.message);
     if (vote != nullptr) vote->is_heard = true;
-    Step(sent.to,
-         PeerClock{NodeId(sent.from),
-                   WallTime(now_.value() + nodes_[sent.from].clock),
-                   alive(sent.from) ? nodes_[sent.from].replica->Marks()
-                                    : std::vector<StateMark>(),
-                   alive(sent.from) ? nodes_[sent.from].replica->LogClock()
-                                    : WallTime(0)});
+    TellClock(sent.from, sent.to);
     Step(sent.to, Receive{NodeId(sent.from), sent.message});
   }
   return true;
@@ -229,7 +231,20 @@ void Cluster::Tick(int node, bool ends_turn) {
                           ends_turn});
 }
 
+void Cluster::Ping() {
+  if (now_ < ping_at_) return;
+  ping_at_ = now_ + kSecond;
+  for (int to = 0; to < nodes(); ++to) {
+    for (int from = 0; from < nodes(); ++from) {
+      if (from != to && alive(from) && alive(to) &&
+          !(drop_ && drop_({from, to, {.kind = MessageKind::kHello}})))
+        TellClock(from, to);
+    }
+  }
+}
+
 void Cluster::Settle() {
+  Ping();
   for (int step = 0; step < 1'000'000; ++step) {
     bool progress = DeliverOne();
     for (int node = 0; node < nodes(); ++node) {
@@ -264,6 +279,7 @@ void Cluster::Run(Duration time) {
     Settle();
   }
   now_ = end;
+  Ping();
 }
 
 void Cluster::Crash(int node, size_t kept) {

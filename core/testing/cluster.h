@@ -129,7 +129,10 @@ class Cluster {
   // Only that: who is to notice needs a Tick.
   void Pass(Duration time) { now_ = now_ + time; }
   // The wall clock of this node is so much ahead.
-  void ShiftClock(int node, Duration ahead) { nodes_[node].clock = ahead; }
+  void ShiftClock(int node, Duration ahead) {
+    nodes_[node].clock = ahead;
+    ping_at_ = now_;
+  }
 
   // Loses what is not synced, except its first `kept` records.
   void Crash(int node, size_t kept = 0);
@@ -180,6 +183,9 @@ class Cluster {
   // Sends what no longer waits for the disk.
   void Release(int node);
   void Send(int from, const Envelope& envelope);
+  void TellClock(int from, int to);
+  // Reports the clocks once a second, on the links that would carry a HELLO.
+  void Ping();
   void WatchVote(int from, const Message& message);
   Time NextDeadline() const;
 
@@ -190,6 +196,7 @@ class Cluster {
   std::function<bool(const InFlight&)> drop_;
   std::function<void(InFlight&)> edit_;
   Time now_{1};
+  Time ping_at_;
   uint64_t next_request_ = 1;
   // By sender, phase and instance.
   std::map<std::tuple<int, MessageKind, InstanceId>, Vote> votes_;

@@ -3,6 +3,7 @@
 #ifndef DISTDB_NET_PEER_PEER_STATS_H_
 #define DISTDB_NET_PEER_PEER_STATS_H_
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -39,6 +40,9 @@ struct PeerStats {
   bool knows_history = false;
   bool knows_members = false;  // The same.
   uint32_t entry_format = 0;   // The same.
+
+  // A link keeps the order, so the peer has sent what arrives from now on no earlier than this.
+  Time SentAfter() const { return std::max(since, last_answered); }
 };
 
 enum class LinkProblem : uint8_t {

@@ -112,10 +112,13 @@ class LocalReplica {
   }
   // Once in each iteration, before the driver's FinishTurn.
   void Turn();
-  // Whether the disk has become short of space since the last call. Peers must hear that at once,
-  // or their writes would use up the reserve.
-  bool TakeDiskAlarm() {
-    return !std::exchange(was_short_, disk().is_short()) && was_short_;
+  // Whether the peers must be pinged at once: the disk has become short of space, and their writes
+  // would use up the reserve; or the clocks have jumped, and only later reports count.
+  bool TakeAlarm() {
+    const Time jumped_at = replica().clocks().jumped_at();
+    const bool has_jumped = std::exchange(jumped_at_, jumped_at) != jumped_at;
+    return (!std::exchange(was_short_, disk().is_short()) && was_short_) ||
+           has_jumped;
   }
   // For DriverHost::StartSync.
   void StartSync();
@@ -170,6 +173,7 @@ class LocalReplica {
   std::unique_ptr<ValuePrefetcher> prefetcher_;
   bool has_logged_read_error_ = false;
   bool was_short_ = false;
+  Time jumped_at_ = kNever;
   Time check_hazards_at_;
   std::array<Time, 3> log_hazard_at_;  // As in Hazards::All.
 };

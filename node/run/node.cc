@@ -329,7 +329,7 @@ absl::Status Node::Run() {
       options_.each_turn(local_.replica(), peers_.links());
     status = local_.driver().FinishTurn();
     if (status.ok()) status = local_.NoteRecovery();
-    if (local_.TakeDiskAlarm()) peers_.links().TellVitals();
+    if (local_.TakeAlarm()) peers_.links().TellVitals();
     if (!local_.driver().is_suspended())
       leader_log_.Update(local_.replica(), narrator_, stats_);
     FollowMembers();
@@ -589,7 +589,8 @@ void Node::OnVitals(NodeId peer, const Vitals& vitals) {
     return WallTime(std::max(time.value(), late) - late);
   };
   HandleFrom(peer, PeerClock{peer, at_start(clock), vitals.states,
-                             at_start(vitals.log_time)});
+                             at_start(vitals.log_time),
+                             peers_.links().Stats(peer).SentAfter()});
   const Replica& replica = local_.replica();
   for (const ClockWatch::News& news : clock_watch_.Look(
            replica.clocks(), replica.config().self, replica.config().nodes)) {

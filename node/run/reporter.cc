@@ -110,6 +110,7 @@ NodeView Reporter::View() const {
   view.expiry_waits_for =
       ExpiryWaitsFor(replica.config(), replica.store(), replica.replicator());
   view.keys_corrected = replica.scrub().corrected();
+  view.knows_time = replica.CheckKnowsTime().ok();
   view.expiries_ahead = replica.ExpiriesAhead();
   view.filling = replica.transfer().progress();
   view.log_bytes = local_.driver().log().bytes();

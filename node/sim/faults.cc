@@ -121,6 +121,9 @@ void Faults::Inject(Action action, Node* target) {
       return LoseVoter(action);
     case Act::kPause:
       if (!node.is_up()) return;
+      if (action.dice.For("suspension").OneIn(2) && !plan_.has_protocol1() &&
+          !plan_.has_load() && !node.process->is_suspended)
+        return Suspend(action, node);
       if (action.dice.OneIn(2)) {
         Tell(action, node, "stalls at one of its next writes");
         return Stall(node, action.length, action.dice);
@@ -134,17 +137,8 @@ void Faults::Inject(Action action, Node* target) {
       action.length = 0;
       Tell(action, node, "loses all its connections");
       return host_.network().Reset(machine);
-    case Act::kClockJump: {
-      const Duration size =
-          action.dice.OneOf({kSecond, 30 * kSecond, 3'600 * kSecond});
-      const Duration jump = action.dice.Within(2 * size) - size;
-      Tell(action, node,
-           absl::StrCat("has its clock off by ", jump / kMillisecond, " ms"));
-      machine.wall_offset += jump;
-      host_.Sleep(action.length);
-      machine.wall_offset -= jump;
-      return;
-    }
+    case Act::kClockJump:
+      return JumpClock(action, node);
     case Act::kFullMemory:
       Tell(action, node, "has no memory left");
       machine.heap_bytes += plan_.memory_max;
@@ -246,6 +240,75 @@ void Faults::Blackout(const Action& action) {
   }
   host_.Sleep(action.length);
   for (Node* const node : nodes) node->machine.has_power = true;
+}
+
+const host::Process& Faults::TakeLock(const Node& node, Time at) {
+  return host_.Spawn(host_.self().machine, "lock", [this, &node, at] {
+    if (workload_ != nullptr) workload_->TakeLock(node, at);
+    return 0;
+  });
+}
+
+void Faults::Suspend(Action action, Node& node) {
+  constexpr Duration kConnectTime = 200 * kMillisecond;
+  host::Process& process = *node.process;
+  // With endpoints, a voter serves no data.
+  const bool serves = plan_.endpoints == 0 || !node.votes;
+  const host::Process& lock =
+      TakeLock(serves ? node : cluster_.PickServer(action.dice),
+               host_.now() + kConnectTime + action.length - kMillisecond);
+  host_.Sleep(kConnectTime);
+  if (process.is_alive() && !process.is_suspended) {
+    action.act = Act::kSuspension;
+    Tell(action, node, "is suspended");
+    for (const Node* const other : cluster_.Nodes()) {
+      if (&other->machine == &node.machine) continue;
+      host_.network().Cut(other->machine, node.machine,
+                          host_.now() + action.length);
+      host_.network().Cut(node.machine, other->machine,
+                          host_.now() + action.length);
+    }
+    host_.Suspend(process, action.length);
+  }
+  host_.AwaitEnd(lock);
+}
+
+void Faults::JumpClock(Action& action, Node& node) {
+  const Duration size =
+      action.dice.OneOf({kSecond, 30 * kSecond, 3'600 * kSecond});
+  const Duration jump = action.dice.Within(2 * size) - size;
+  Tell(action, node,
+       absl::StrCat("has its clock off by ", jump / kMillisecond, " ms"));
+  node.machine.wall_offset += jump;
+  if (plan_.KeepsTtls() && node.votes && action.dice.OneIn(2)) {
+    RestartBareQuorum(action, node);
+  } else {
+    host_.Sleep(action.length);
+  }
+  node.machine.wall_offset -= jump;
+}
+
+void Faults::RestartBareQuorum(Action& action, Node& node) {
+  story_.Count(Act::kBareQuorum);
+  story_.Tell("fault",
+              "all voters are killed, and at first only a quorum returns");
+  std::vector<Node*> late = cluster_.Nodes(&Node::votes);
+  for (Node* const each : late) {
+    ++each->holds;
+    if (each->is_up()) host_.Kill(*each->process);
+  }
+  host_.Sleep(3 * kSecond + action.length);
+  const int quorum =
+      RowOf(plan_.mode).nodes_needed(static_cast<int>(late.size()));
+  for (int up = 0; up < quorum; ++up) {
+    Node* const next = up == 0 ? &node : late[action.dice.Below(late.size())];
+    if (std::erase(late, next) > 0) --next->holds;
+  }
+  const host::Process& lock =
+      TakeLock(cluster_.PickServer(action.dice), host_.now() + 3 * kSecond);
+  host_.Sleep(3 * kSecond + action.dice.Within(kSecond));
+  for (Node* const each : late) --each->holds;
+  host_.AwaitEnd(lock);
 }
 
 // Just enough voters are paused, cut off or killed that the others are no quorum.

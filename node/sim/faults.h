@@ -21,7 +21,7 @@ namespace distdb::node_sim {
 class Faults {
  public:
   // All arguments outlive it. Without a workload, no log is lost or corrupted.
-  Faults(const Plan& plan, const Workload* workload, Cluster* cluster,
+  Faults(const Plan& plan, Workload* workload, Cluster* cluster,
          host::Host* host, Story* story)
       : plan_(plan),
         workload_(workload),
@@ -51,6 +51,12 @@ class Faults {
   void HoldDown(Node& node, absl::FunctionRef<void()> meanwhile);
   void Stop(Action& action, Node& node);
   void Blackout(const Action& action);
+  void Suspend(Action action, Node& node);
+  void JumpClock(Action& action, Node& node);
+  // All nodes stop. Only a quorum that includes `node` returns at first.
+  void RestartBareQuorum(Action& action, Node& node);
+  // Another process does that.
+  const host::Process& TakeLock(const Node& node, Time at);
   void LoseQuorum(Action& action);
   void LoseVoter(Action& action);
   void CutLinks(Action& action, const Node& node);
@@ -60,7 +66,7 @@ class Faults {
   void Impersonate(Action& action, const Node& node);
 
   const Plan& plan_;
-  const Workload* const workload_;
+  Workload* const workload_;
   Cluster& cluster_;
   host::Host& host_;
   Story& story_;

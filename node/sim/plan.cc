@@ -412,7 +412,22 @@ std::vector<absl::string_view> ActNames() {
           "paused write",
           "half-applied write",
           "bulk keys",
-          "audit"};
+          "audit",
+          "suspension",
+          "bare quorum"};
+}
+
+bool Plan::KeepsTtls() const {
+  const auto jumps = std::ranges::count(actions, Act::kClockJump, &Action::act);
+  if (jumps == 0) return true;
+  const int fewest =
+      std::max(voters - static_cast<int>(std::ranges::count(
+                            actions, Act::kRemove, &Action::act)),
+               1);
+  // On loopback all nodes share one clock.
+  return layout != Layout::kLoopback && !has_protocol1() &&
+         jumps + (Has(Act::kByzantine) ? 1 : 0) <=
+             std::min(RowOf(mode).faults_max(fewest), (fewest - 1) / 2);
 }
 
 bool Plan::Has(Act act) const {

@@ -82,6 +82,8 @@ enum class Act : uint8_t {
   kHalfAppliedWrite,
   kBulk,
   kAudit,
+  kSuspension,
+  kBareQuorum,
 };
 // By Act.
 std::vector<absl::string_view> ActNames();
@@ -154,6 +156,11 @@ struct Plan {
     return has_log() && value_bytes_max > 10'000;
   }
   bool has_log() const { return mode == Mode::kRaft || mode == Mode::kOrdered; }
+  // It does not notice a suspension, and trusts clocks that disagree.
+  bool has_protocol1() const {
+    return mode == Mode::kOrdered && entry_format != 0 &&
+           entry_format < kEntryFormat3;
+  }
   bool has_passwords() const {
     return layout == Layout::kTlsHosts || layout == Layout::kTlsNames;
   }
@@ -167,6 +174,8 @@ struct Plan {
   }
   int founders() const { return voters - (is_grown ? 1 : 0); }
   bool Has(Act act) const;
+  // Whether so few clocks are ever wrong that each TTL must last.
+  bool KeepsTtls() const;
   bool has_load() const { return load.capacity > 0; }
   bool has_only_bursts() const;
   // When the load offers the put that comes `later` puts after the one at `from`.

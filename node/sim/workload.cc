@@ -266,8 +266,7 @@ absl::Status Workload::WriteToKeep(Client& client, RedisConnection& redis) {
 
 absl::Status Workload::WriteToExpire(Client& client, RedisConnection& redis) {
   constexpr Duration kTtl = 5 * kSecond;
-  // A TTL is only as good as the clocks, and even correct ones may differ by a second.
-  if (plan_.Has(Act::kClockJump)) return WriteToKeep(client, redis);
+  if (!plan_.KeepsTtls()) return WriteToKeep(client, redis);
   if (host_.now() < client.expires_after) {
     const RespValue found = redis.Call({"GET", client.expiring});
     story_.Expect(
@@ -284,8 +283,21 @@ absl::Status Workload::WriteToExpire(Client& client, RedisConnection& redis) {
       redis.Call({"SET", key, "1", "EX", absl::StrCat(kTtl / kSecond)}));
   if (!status.ok()) return status;
   client.expiring = expiring_.emplace_back(key);
+  // Even correct clocks may differ by a second.
   client.expires_after = called + (kTtl - kSecond);
   return status;
+}
+
+void Workload::TakeLock(const Node& node, Time at) {
+  Client client{.who = "a lock's owner at " + node.name(),
+                .dice = Dice(plan_.seed)};
+  RedisConnection redis(node.access);
+  if (node.is_up()) redis.Call({"PING"});
+  host_.Sleep(std::max<Duration>(at - host_.now(), 0));
+  do {
+    WriteToExpire(client, redis).IgnoreError();
+    host_.Sleep(200 * kMillisecond);
+  } while (host_.now() < client.expires_after);
 }
 
 bool Workload::HaveKeysExpired(const Node& node) const {
@@ -370,8 +382,7 @@ void Workload::Check() {
   if (gives_up) story_.GiveUp();
   story_.Expect(Property::kLinearizability, !wrong.has_value(),
                 wrong.value_or(""));
-  // A lease is only as good as the clocks.
-  if (!plan_.Has(Act::kClockJump)) locks_.Check();
+  if (plan_.KeepsTtls()) locks_.Check();
 }
 
 }  // namespace distdb::node_sim

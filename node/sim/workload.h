@@ -45,6 +45,8 @@ class Workload {
 
   // Writes a key at the node, reads all shared keys there into `values`, and tries the etcd API.
   absl::Status Probe(const Node& node, std::vector<RespValue>& values);
+  // Asks the node for a key with a TTL at that time, and checks that it lasts.
+  void TakeLock(const Node& node, Time at);
   bool HasKeysToKeep() const;
   // One of those that the node lacks, or why it does not answer.
   std::optional<std::string> FindLostWrite(const Node& node) const;

@@ -295,6 +295,11 @@ constexpr StatusField kFields[] = {
      "broadcast.",
      [](View view) -> StatusValue { return view.timestamps_ahead / kSecond; },
      InfoSection::kNone, Brief::kUnlessZero, "distdb_timestamps_ahead_seconds"},
+    {"time_unknown",
+     "1 while no majority of the clocks agrees, so that this node grants no "
+     "TTL and expires nothing.",
+     [](View view) -> StatusValue { return view.knows_time ? 0 : 1; },
+     InfoSection::kNone, Brief::kUnlessZero, "distdb_time_unknown"},
     {"expiries_ahead_ms",
      "How far the log clock is ahead of wall time; clients are not affected.",
      [](View view) -> StatusValue { return view.expiries_ahead; }},

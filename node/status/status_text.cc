@@ -131,6 +131,11 @@ std::string WrongClocks(const NodeView& view) {
     if (member.clock_offset == 0) continue;
     absl::StrAppend(&text, "; ", TellOffset(member.id, member.clock_offset));
   }
+  if (!view.knows_time && view.refusal.empty()) {
+    text +=
+        "; this node does not know the time, so it grants no TTL and expires "
+        "nothing until a majority of the clocks agrees";
+  }
   return text;
 }
 

@@ -45,7 +45,12 @@ void Puppet::Wake(Time now) {
 
 void Puppet::ShiftClocks(Time now, Duration by) {
   ahead_ += by;
+  report_at_ = Time(0);
   Tick(now);
+}
+
+void Puppet::TellClocks(Time now) {
+  report_at_ = now + kSecond;
   const Config& config = replica_->config();
   for (const NodeId peer : MembersOf(config).Without(config.self)) {
     Handle(PeerClock{peer, WallAt(now)});
@@ -57,6 +62,7 @@ void Puppet::Tick(Time now) {
   now = std::min(now, stops_at_);
   owed_.Give(now + kClockBegin);
   Handle(distdb::Tick{.now = now + kClockBegin, .wall_now = WallAt(now)});
+  if (now >= report_at_) TellClocks(now);
 }
 
 void Puppet::Step(Time now, Event event) {

@@ -52,6 +52,8 @@ class Puppet {
  private:
   WallTime WallAt(Time now) const;
   void Tick(Time now);
+  // All peers seem to agree with its own clock.
+  void TellClocks(Time now);
   // Hands it the event and whatever its disk answers at once.
   void Handle(Event event);
   void CarryOut();
@@ -60,6 +62,7 @@ class Puppet {
   std::vector<Record> records_;
   HeldBack<Envelope> held_;
   OwedTick owed_;
+  Time report_at_ = kNever;
   Time stops_at_ = kNever;
   Time now_;            // Of its last event.
   Duration ahead_ = 0;  // Its wall clock.

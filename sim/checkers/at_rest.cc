@@ -3,6 +3,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/fields.h"
 #include "core/replica.h"
 #include "core/transfer/transfer.h"
 #include "core/transfer/vote_recovery.h"
@@ -14,7 +15,10 @@ namespace {
 size_t StateBytes(const Replica& replica) {
   std::string state;
   replica.Save(state);
-  return state.size();
+  // The reports of its peers stay.
+  std::string clocks;
+  FieldWriter{&clocks}(replica.clocks());
+  return state.size() - clocks.size();
 }
 
 // What of `use` is more than in `least`, for a person.

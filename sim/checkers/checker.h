@@ -13,6 +13,7 @@
 #define DISTDB_SIM_CHECKERS_CHECKER_H_
 
 #include <cstdint>
+#include <functional>
 #include <utility>
 #include <variant>
 
@@ -43,6 +44,8 @@ struct Population {
   uint32_t first_entry_format = 1;
   bool has_one_log = false;
   bool damages_values = false;
+  // Whether enough clocks agree now that this node must grant TTLs, and expire them.
+  std::function<bool(NodeId)> can_know_time = [](NodeId) { return true; };
 
   NodeSet FirstVoters() const {
     return first.empty() ? NodeSet::FirstN(nodes) : first;
@@ -65,8 +68,10 @@ inline uint32_t InterestsOf(const Event& event, const Effects& effects) {
   const bool has_records = !effects.persist.empty() ||
                            std::holds_alternative<Persisted>(event) ||
                            std::holds_alternative<PersistFailed>(event);
-  return (effects.proposed.empty() && effects.forgotten == 0 ? kInNothing
-                                                             : kInProposals) |
+  return (effects.proposed.empty() && effects.released.empty() &&
+                  effects.forgotten == 0
+              ? kInNothing
+              : kInProposals) |
          (has_records ? kInRecords : kInNothing) |
          (effects.delivered.empty() && effects.decided.empty() &&
                   effects.skipped.empty()

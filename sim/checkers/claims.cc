@@ -122,18 +122,23 @@ bool IsKnownLimit(const Plan& plan, Property property) {
          FindClaim(RowOf(Mode::kOrdered), property) != nullptr;
 }
 
-bool HasTrueClocks(const Plan& plan) {
-  const auto is_close = [](Duration offset) {
-    return std::abs(offset) <= 10 * kMillisecond;
-  };
-  const auto jumps = [](const Action& action) {
-    return std::holds_alternative<ClockJump>(action.body);
-  };
-  return absl::c_all_of(plan.wall_offset, is_close) &&
-         absl::c_none_of(plan.actions, jumps) &&
-         absl::c_all_of(plan.drift_ppm, [&](int64_t ppm) {
-           return is_close(plan.heal_at.value() / 1'000'000 * ppm);
-         });
+bool HasTrueClocks(const Plan& plan, Duration error_max) {
+  // Protocol 1 of mode ordered tolerates neither a faulty clock nor a suspension.
+  const bool is_protocol1 = plan.config.mode == Mode::kOrdered &&
+                            plan.config.entry_format < kEntryFormat3;
+  const NodeSet faulty = is_protocol1 ? NodeSet() : plan.false_clocks;
+  for (size_t i = 0; i < plan.wall_offset.size(); ++i) {
+    const Duration drifted =
+        plan.heal_at.value() / 1'000'000 * plan.drift_ppm[i];
+    if (std::max(std::abs(plan.wall_offset[i]), std::abs(drifted)) > error_max)
+      return false;
+  }
+  return absl::c_none_of(plan.actions, [&](const Action& action) {
+    const auto* const jump = std::get_if<ClockJump>(&action.body);
+    const auto* const pause = std::get_if<Pause>(&action.body);
+    return (jump != nullptr && !faulty.Contains(jump->node)) ||
+           (pause != nullptr && pause->suspends && is_protocol1);
+  });
 }
 
 PropertySet CheckedProperties(const Plan& plan) {

@@ -5,6 +5,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "core/command.h"
+#include "core/replica/timekeeper.h"
 #include "core/service/service.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/must_succeed.h"
@@ -54,11 +55,14 @@ void Liveness::OnReply(Time at, NodeId node, const Reply& reply) {
             .instance = std::nullopt,
             .what = absl::StrCat("request ", reply.request.value(), " at ",
                                  Describe(node),
-                                 " was answered after its timeout")});
+                                 " was answered after its timeout: it took ",
+                                 (at - found->second.since) / kMillisecond,
+                                 " of ", timeout / kMillisecond, " ms")});
   }
   // What is asked after the healing is asked again until it succeeds.
   const bool is_excused =
-      absl::IsResourceExhausted(reply.status) && is_held_back_(node);
+      (absl::IsResourceExhausted(reply.status) && is_held_back_(node)) ||
+      (IsForUnknownTime(reply.status) && !population().can_know_time(node));
   const bool is_refused = !reply.status.ok() && !IsFinalRefusal(reply.status);
   if (found->second.must_succeed && is_refused) {
     if (!is_excused) return;

@@ -14,10 +14,9 @@ void LogTime::OnState(Time at, NodeId node, const Event&, const Effects&,
   if (!known.has_value() || known->leader != node) return;
   if (replica.store().time() == 0) return;  // Nothing can expire yet.
   const Duration ahead = replica.LogTime() * kMillisecond - at.value();
-  // A restarted node resumes at the time of its last entry. If one clock is false and another is
-  // down, it cannot know that more has passed (GUARANTEES.md).
-  if (ahead_.has_value() && ahead < ahead_->least &&
-      replica.clocks().HasMiddle() && !replica.clocks().MajorityAgrees())
+  // A node that has restarted or resumed lags until it knows the time. It grants no TTL meanwhile.
+  if (!replica.clocks().MajorityAgrees() &&
+      (!ahead_.has_value() || ahead < ahead_->least))
     return;
   if (!ahead_.has_value()) ahead_ = {ahead, ahead};
   ahead_->least = std::min(ahead_->least, ahead);

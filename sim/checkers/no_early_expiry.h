@@ -3,7 +3,8 @@
 //
 //   ∀ keys k that expire at t: ∃ a request at s that gave k a TTL, s + TTL <= t + slack
 //
-// It needs true clocks (claims.h). Keys with an absolute expiry are not checked.
+// It judges by true time, and needs true clocks at all but f nodes (claims.h). Keys with an
+// absolute expiry are not checked.
 
 #ifndef DISTDB_SIM_CHECKERS_NO_EARLY_EXPIRY_H_
 #define DISTDB_SIM_CHECKERS_NO_EARLY_EXPIRY_H_

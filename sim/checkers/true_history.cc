@@ -183,6 +183,8 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
 bool TrueHistory::IsSettled() const {
   const auto& leases = log_.revisions().leases();
   return !has_protocol_2_ ||
+         population().correct.Where(population().can_know_time) !=
+             population().correct ||
          std::none_of(leases.begin(), leases.end(), [](const auto& each) {
            return each.second.ttl <= kShortSeconds;
          });
@@ -195,7 +197,9 @@ void TrueHistory::Finish(Time at) {
   if (has_protocol_2_) return;
   for (const NodeId id : population().correct) {
     const Node& node = nodes_[id.value()];
-    if (!node.leads.has_value() || !node.overdue.has_value()) continue;
+    if (!node.leads.has_value() || !node.overdue.has_value() ||
+        !population().can_know_time(id))
+      continue;
     const Time since =
         std::max({node.leads->second + kRenewal, *node.overdue, healed_at_});
     if (since == kNever || at < since + kPatience) continue;

@@ -147,25 +147,39 @@ bool IsEqual(const PlainMutation& a, const Mutation& b) {
 
 }  // namespace
 
+void TrueReplies::NoteAsked(Node& node, RequestId request,
+                            const Command& command) {
+  if (IsWrite(command)) node.awaited.emplace(request, ++writes_);
+  if (const Write* write = std::get_if<Write>(&command)) {
+    node.open.push_back({request, writes_, write->mutations, nullptr});
+  } else if (const auto* transaction = std::get_if<Transaction>(&command)) {
+    node.open.push_back({request,
+                         writes_,
+                         {},
+                         std::make_unique<const Transaction>(*transaction)});
+  } else {
+    node.reads.emplace(request, command);
+  }
+}
+
 void TrueReplies::OnStep(Time, NodeId id, const Event& event,
                          const Effects& effects) {
   if (!population().honest.Contains(id)) return;
   Node& node = nodes_[id.value()];
   TellTime(id);
+  for (const RequestId request : effects.released) {
+    const auto is_its = [request](const Reply& reply) {
+      return reply.request == request;
+    };
+    // One that is refused at once takes no place among the proposals.
+    if (std::ranges::none_of(effects.replies, is_its))
+      NoteAsked(node, request, Take(node.held, request).value());
+  }
   if (const Request* request = std::get_if<Request>(&event)) {
-    if (IsWrite(request->command))
-      node.awaited.emplace(request->request, ++writes_);
-    if (const Write* write = std::get_if<Write>(&request->command)) {
-      node.open.push_back(
-          {request->request, writes_, write->mutations, nullptr});
-    } else if (const auto* transaction =
-                   std::get_if<Transaction>(&request->command)) {
-      node.open.push_back({request->request,
-                           writes_,
-                           {},
-                           std::make_unique<const Transaction>(*transaction)});
+    if (effects.held.empty()) {
+      NoteAsked(node, request->request, request->command);
     } else {
-      node.reads.emplace(request->request, request->command);
+      node.held.emplace(request->request, request->command);
     }
   }
   size_t forgotten = effects.forgotten;
@@ -221,8 +235,11 @@ void TrueReplies::TellTime(NodeId node) {
       find_replica_ == nullptr ? nullptr : find_replica_(node);
   if (replica == nullptr) return;
   is_write_lost_ = is_write_lost_ || replica->transfer().HasGivenUp();
+  // The time of a node that does not know it stands still.
   nodes_[node.value()].store.TellTime(
-      std::max<int64_t>(replica->wall_now().value(), 0) / kMillisecond);
+      replica->CheckKnowsTime().ok()
+          ? std::max<int64_t>(replica->wall_now().value(), 0) / kMillisecond
+          : replica->store().time());
 }
 
 void TrueReplies::NoteProposal(Node& node, const Proposal& proposal) {
@@ -375,6 +392,7 @@ void TrueReplies::OnCrash(Time, NodeId id, Token) {
   node.awaited.clear();
   node.applied.clear();
   node.reads.clear();
+  node.held.clear();
   node.may_lag = true;
 }
 
@@ -402,6 +420,7 @@ void TrueReplies::OnReply(Time at, NodeId id, const Reply& reply) {
 
 void TrueReplies::Forget(Node& node, const Reply& reply) {
   if (Take(node.reads, reply.request).has_value()) return;
+  if (Take(node.held, reply.request).has_value()) return;
   if (Take(node.applied, reply.request).has_value()) return;
   const auto first = node.awaited.lower_bound({reply.request, 0});
   const auto end = node.awaited.upper_bound({reply.request, ~uint64_t{0}});

@@ -93,6 +93,7 @@ class TrueReplies : public Checker {
     std::pmr::set<std::pair<RequestId, uint64_t>> awaited{&pool};
     std::pmr::multimap<RequestId, Applied> applied{&pool};
     std::pmr::multimap<RequestId, Command> reads{&pool};
+    std::pmr::multimap<RequestId, Command> held{&pool};  // See Effects::held.
     bool may_lag =
         false;  // Behind `store`, since a crash: the commit index is not durable.
     bool has_flipped = false;  // It may read what others have yet to correct.
@@ -110,6 +111,7 @@ class TrueReplies : public Checker {
   void TellTime(NodeId node);
   // It has taken the state of its peers. `also_gone`: that may lack keys, too.
   void FindAhead(NodeId node, bool also_gone);
+  void NoteAsked(Node& node, RequestId request, const Command& command);
   void NoteProposal(Node& node, const Proposal& proposal);
   bool IsAtEnd(const Place& place) const;
   // Where there are revisions, the mutations of a write get one. Whether `batch_` holds them

@@ -45,8 +45,10 @@ class TrueRepliesTest : public testing::Test {
       replica_ = *Replica::Create(config, {});
     }
     Effects effects;
-    replica_->Step(Tick{Time(1), WallTime(milliseconds * kMillisecond)},
-                   effects);
+    const WallTime now(milliseconds * kMillisecond);
+    replica_->Step(Tick{Time(1), now}, effects);
+    for (const NodeId peer : NodeSet::FirstN(kPopulation.nodes).Without(kNode))
+      replica_->Step(PeerClock{peer, now}, effects);
   }
 
   static Payload BatchOf(const std::vector<Mutation>& mutations,

@@ -385,6 +385,8 @@ enum class Decision : uint16_t {
   kFreeSpace = 450,
   kLateDuplicates = 451,
   kDeclared = 452,
+  kTimeFaults = 453,
+  kSuspension = 454,
 
   // Of the simulator of whole nodes (node/sim/plan.cc).
   kClusterSetting = 500,

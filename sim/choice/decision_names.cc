@@ -329,6 +329,8 @@ constexpr Named kNames[] = {
     {Decision::kFreeSpace, "free_space"},
     {Decision::kLateDuplicates, "late_duplicates"},
     {Decision::kDeclared, "declared"},
+    {Decision::kTimeFaults, "time_faults"},
+    {Decision::kSuspension, "suspension"},
     {Decision::kClusterSetting, "cluster_setting"},
     {Decision::kClusterAction, "cluster_action"},
     {Decision::kClusterClient, "cluster_client"},

@@ -144,6 +144,15 @@ void Host::Pause(Process& process, Duration length) {
   if (--process.pauses == 0) scheduler_.Resume(process);
 }
 
+void Host::Suspend(Process& process, Duration length) {
+  DISTDB_CHECK(!process.is_suspended, "no time is left out twice");
+  process.is_suspended = true;
+  const Duration began = process.machine.Monotonic(now());
+  Pause(process, length);
+  process.suspended_for += process.machine.Monotonic(now()) - began;
+  process.is_suspended = false;
+}
+
 bool Host::AwaitEnd(const Process& process, Time deadline) {
   return scheduler_.Await(&process.status, deadline,
                           [&] { return !process.is_alive(); });

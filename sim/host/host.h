@@ -80,6 +80,9 @@ class Host {
   void Signal(Process& process, int signal);
   // Returns when the pause is over.
   void Pause(Process& process, Duration length);
+  // The same as a hypervisor does it: the wall clock goes on, but not even CLOCK_BOOTTIME. Requires
+  // that it is not suspended.
+  void Suspend(Process& process, Duration length);
   // Whether it has ended by then.
   bool AwaitEnd(const Process& process, Time deadline = kNever);
 

@@ -41,7 +41,8 @@ Duration ReadClock(Host& host, clockid_t clock) {
   const bool is_wall =
       clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
   return is_wall ? machine.Wall(host.now())
-                 : 1'000 * kSecond + machine.Monotonic(host.now());
+                 : 1'000 * kSecond + machine.Monotonic(host.now()) -
+                       host.self().suspended_for;
 }
 
 // It returns at the first signal, or at any time before, as its callers must expect.

@@ -93,6 +93,8 @@ struct Process {
   Dice disk_noise;  // For short writes and the page cache.
   std::optional<int> status;
   int pauses = 0;
+  bool is_suspended = false;
+  Duration suspended_for = 0;  // Its monotonic clocks lack this.
   // It is killed at so many more writes, syncs or changes of file names. 0: never.
   int calls_left = 0;
   bool loses_power = false;  // Then its machine goes silent first.

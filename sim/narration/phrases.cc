@@ -254,7 +254,7 @@ std::string DecisionPhrase(absl::string_view slot, absl::string_view value) {
 std::string IncidentPhrase(Incident incident, Duration by) {
   switch (incident) {
     case Incident::kPause:
-      return "pauses";
+      return by == 0 ? "pauses" : "is suspended";
     case Incident::kGoesOn:
       return "resumes";
     case Incident::kDiskFull:

@@ -62,6 +62,7 @@ namespace distdb::sim {
     "messages from one group of nodes to the others are dropped")              \
   X(kClockJump, "clock jump", "a wall clock jumps")                            \
   X(kPause, "pause", "a node pauses without crashing")                         \
+  X(kSuspension, "suspension", "a machine is suspended")                       \
   X(kSlowStep, "slow step", "an event waits because its node is busy")         \
   X(kAmnesia, "lost disk", "a node loses its disk")                            \
   X(kMemoryFlip, "memory bit flip",                                            \

@@ -4,7 +4,7 @@ namespace distdb::sim {
 
 void Observer::OnBegin(const Replicas&) {}
 void Observer::OnStep(Time, NodeId, const Event&, const Effects&) {}
-void Observer::OnClock(Time, NodeId, const PeerClock&) {}
+void Observer::OnClock(Time, NodeId, const PeerClock&, Time) {}
 void Observer::OnTransmission(Time, const Transmission&, const Message&) {}
 void Observer::OnReply(Time, NodeId, const Reply&) {}
 void Observer::OnStart(Time, NodeId, absl::Span<const Record>) {}

@@ -67,7 +67,9 @@ struct Recovered {
 
 // What befalls a node besides starts and crashes, and what ends it again.
 enum class Incident : uint8_t {
-  kPause,  // It stops, and what comes for it queues. A crash ends that, too.
+  // It stops, and what comes for it queues. A crash ends that, too. With a `by` other than 0 its
+  // machine is suspended.
+  kPause,
   kGoesOn,
   kDiskFull,  // Its disk takes no more.
   kDiskHasRoom,
@@ -102,7 +104,8 @@ class Observer {
   virtual void OnStep(Time at, NodeId node, const Event& event,
                       const Effects& effects);
   // The same where a peer has told its clock, which has no effects.
-  virtual void OnClock(Time at, NodeId node, const PeerClock& clock);
+  virtual void OnClock(Time at, NodeId node, const PeerClock& clock,
+                       Time next_deadline);
   virtual void OnTransmission(Time at, const Transmission& transmission,
                               const Message& message);
   // A reply reached its client. (A reply that a crash overtook never does.)

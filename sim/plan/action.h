@@ -143,6 +143,9 @@ struct ClockJump {
 struct Pause {
   NodeId node;
   bool begins = true;
+  // With `begins`: the whole machine stops. Its monotonic clock stands still, its wall clock goes
+  // on, and messages to it are lost.
+  bool suspends = false;
 };
 // A node of Plan::amnesiacs crashes, if it is up, and its disk forgets.
 struct LoseDisk {

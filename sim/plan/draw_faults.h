@@ -81,6 +81,8 @@ struct Drawer {
 bool DrawOverload(Drawer& draw, const RunOptions& options);
 // The same with Attack::kPatient.
 bool DrawPatient(Drawer& draw, const RunOptions& options);
+// The same with suspensions, outages and wrong clocks.
+bool DrawTimeFaults(Drawer& draw, const RunOptions& options);
 // The whole plan of a mode with a Declaration.
 void DrawDeclared(Drawer& draw, const RunOptions& options);
 // Isolates `node` from `at` on. What it was sent during the two timeouts before then reaches it

@@ -147,6 +147,18 @@ void DrawJoins(Drawer& draw) {
 void DrawPauses(Drawer& draw) {
   draw.ActForAWhile<Pause>(Decision::kPauseCount, Decision::kPauseNode,
                            Decision::kPauseTime, Decision::kPauseLength);
+  const Config& config = draw.plan.config;
+  // Protocol 1 of mode ordered does not notice a suspension.
+  const bool may_suspend =
+      config.mode == Mode::kBracha || config.mode == Mode::kRaft ||
+      (config.mode == Mode::kOrdered && config.entry_format >= kEntryFormat3);
+  uint64_t occurrence = 0;
+  for (Action& action : draw.plan.actions) {
+    Pause* const pause = std::get_if<Pause>(&action.body);
+    if (may_suspend && pause != nullptr && pause->begins)
+      pause->suspends =
+          draw.Choose(Decision::kSuspension, 3, occurrence++) == 2;
+  }
   const int64_t slowest = draw.OneOf(Decision::kStepTimeHardness,
                                      {0, 0, 20 * kMicrosecond, kMillisecond});
   for (const NodeId node : draw.All()) {

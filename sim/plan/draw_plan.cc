@@ -27,7 +27,8 @@ class PlanDrawer : private Drawer {
       return std::move(plan);
     }
     DrawCluster();
-    if (DrawPatient(*this, options_) || DrawOverload(*this, options_))
+    if (DrawPatient(*this, options_) || DrawOverload(*this, options_) ||
+        DrawTimeFaults(*this, options_))
       return std::move(plan);
     DrawWhoFails();
     DrawNewNodes();

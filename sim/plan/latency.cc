@@ -29,22 +29,6 @@ std::vector<Duration> OffsetsAfterJumps(const Plan& plan) {
   return offsets;
 }
 
-// Whether a majority of the voters are correct and have clocks that agree.
-bool MostClocksAgree(const Plan& plan) {
-  const std::vector<Duration> offsets = OffsetsAfterJumps(plan);
-  const NodeSet correct = plan.Returning();
-  // After a reconfiguration, any of the nodes may be the voters.
-  const int needed = HasChanges(plan) ? correct.size() : plan.nodes() / 2 + 1;
-  for (const Duration earliest : offsets) {
-    const NodeSet close = correct.Where([&](NodeId node) {
-      const Duration ahead = offsets[node.value()] - earliest;
-      return ahead >= 0 && ahead <= kClocksApartMax;
-    });
-    if (close.size() >= needed) return true;
-  }
-  return false;
-}
-
 // In protocol 2 a TTL counts from the origin's clock and ends by the voters', so it is only as
 // exact as the correct clocks agree.
 Duration ClockSpread(const Plan& plan) {
@@ -98,12 +82,9 @@ Duration Bound(const Plan& plan, Duration reached, bool is_expiry) {
   const Duration stopped = is_expiry && config.entry_format < kEntryFormat3
                                ? plan.liars.size() * (15 * kSecond)
                                : 0;
-  // A new log waits for clocks that agree. Nodes report theirs once a second.
-  const Duration first_time =
-      MostClocksAgree(plan) ? 0 : LogClock::kPatience + kSecond;
   // The probe doubles its pause, so it may see a late expiry twice as late.
   const Duration late = is_expiry ? 2 * ClockSpread(plan) : 0;
-  return (FaultBudget(config) + 1) * leader + stopped + first_time + late;
+  return (FaultBudget(config) + 1) * leader + stopped + late;
 }
 
 }  // namespace

@@ -98,14 +98,20 @@ class WorldRecorder : public Observer {
     Take(*recorder, File(node));
   }
 
-  void OnClock(Time at, NodeId node, const PeerClock& clock) override {
+  void OnClock(Time at, NodeId node, const PeerClock& clock,
+               Time next_deadline) override {
     Effects nothing;
-    nothing.next_deadline = clocks_[node.value()].owed.deadline();
+    nothing.next_deadline = next_deadline;
     OnStep(at, node, clock, nothing);
   }
 
-  void OnIncident(Time, NodeId node, Incident incident, Duration by) override {
-    if (incident == Incident::kClockJump) clocks_[node.value()].clock.Jump(by);
+  void OnIncident(Time at, NodeId node, Incident incident,
+                  Duration by) override {
+    NodeClock& clock = clocks_[node.value()].clock;
+    if (incident == Incident::kClockJump) clock.Jump(by);
+    if (incident == Incident::kPause && by != 0) clock.Suspend(at);
+    if (incident == Incident::kGoesOn && clock.suspended_at() != kNever)
+      clock.Resume(at);
   }
 
   void OnCrash(Time, NodeId node, Token) override {

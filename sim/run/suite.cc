@@ -64,7 +64,7 @@ int64_t SkewPpm(const Plan& plan) {
   return *fastest - *slowest;
 }
 
-Population PopulationOf(const Plan& plan) {
+Population PopulationOf(const Plan& plan, World* world) {
   Population population{
       .nodes = plan.nodes(),
       .correct = plan.Correct(),
@@ -80,13 +80,16 @@ Population PopulationOf(const Plan& plan) {
       population.with_old_machine.Insert(lost->node);
     }
   }
+  population.can_know_time = [world](NodeId node) {
+    return world->CanKnowTime(node);
+  };
   return population;
 }
 
 }  // namespace
 
 CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
-  const Population population = PopulationOf(plan);
+  const Population population = PopulationOf(plan, world);
   const auto find_replica = [world](NodeId node) {
     return world->replica(node);
   };
@@ -198,7 +201,7 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
 
 void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
                                     Verdict* verdict) {
-  const Population population = PopulationOf(plan);
+  const Population population = PopulationOf(plan, world);
   const auto find_replica = [world](NodeId node) {
     return world->replica(node);
   };

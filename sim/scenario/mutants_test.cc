@@ -153,8 +153,6 @@ constexpr Case kCases[] = {
      "violated:StateMachineSafety"},
     {"raft_observer_with_false_clock", "raft_observers_clocks_count",
      "violated:LogTime"},
-    {"raft_known_clocks_have_gone", "raft_lone_clock_begins",
-     "violated:LogTime"},
     {"ordered_false_end", "ordered_old_ends_count",
      "violated:BeginsWithDecided"},
     {"ordered_members_change", "ordered_listener_tells_once",

@@ -144,6 +144,8 @@ ActionBody ReadFault(const Place& place, const Text& text, Reader& reader) {
       return ReadCrash(place.Child("crash"), text.crash(), reader);
     case Text::kPause:
       return Pause{.node = honest("pause"), .begins = true};
+    case Text::kSuspend:
+      return Pause{.node = honest("suspend"), .suspends = true};
     case Text::kGoOn:
       return Pause{.node = honest("go_on"), .begins = false};
     case Text::kFillDisk:
@@ -210,6 +212,7 @@ void ReadAction(const Place& place, const Text& text, Reader& reader) {
       return ReadPartition(place.Child("mend"), text.mend(), when, false,
                            reader);
     case Text::kCrash:
+    case Text::kSuspend:
     case Text::kPause:
     case Text::kFillDisk:
     case Text::kFreeSpace:

@@ -225,7 +225,10 @@ struct ActionWriter {
     action.Message("free_space", fields);
   }
   void operator()(const Pause& pause) {
-    OfNode(pause.begins ? "pause" : "go_on", pause.node);
+    OfNode(pause.suspends ? "suspend"
+           : pause.begins ? "pause"
+                          : "go_on",
+           pause.node);
   }
 
   void OfNode(absl::string_view body, NodeId node) {

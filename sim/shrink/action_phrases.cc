@@ -87,7 +87,9 @@ struct ActionPhrase {
                         request.sheds ? " is short of space" : " frees space");
   }
   std::string operator()(const Pause& pause) const {
-    return absl::StrCat(Of(pause.node), pause.begins ? " pauses" : " resumes");
+    return absl::StrCat(Of(pause.node), pause.suspends ? " is suspended"
+                                        : pause.begins ? " pauses"
+                                                       : " resumes");
   }
   std::string operator()(const LoseDisk& lost) const {
     if (lost.how == LoseDisk::How::kNewMachine) {

@@ -76,8 +76,8 @@ constexpr PropertyStatement kPropertyStatements[] = {
      "watch events are ordered, unique, complete and atomic, across "
      "resumes and progress notifications"},
     {Property::kEtcdLeases,
-     "a renewed lease lasts its TTL, in runs without clock faults "
-     "(and, in protocol 1, without Byzantine nodes)"},
+     "a renewed lease lasts its TTL, in runs in which all but f clocks are "
+     "true (in protocol 1: all clocks, and without Byzantine nodes)"},
     {Property::kEtcdPermissions,
      "no user reads or writes a key without permission, and a granted "
      "permission holds at every node"},
@@ -86,8 +86,9 @@ constexpr PropertyStatement kPropertyStatements[] = {
      "early, and a lagging node cancels the watches that require a "
      "leader"},
     {Property::kNoEarlyExpiry,
-     "no key expires before its TTL has passed, in runs without clock "
-     "faults"},
+     "no key expires before its TTL has passed by true time, in runs in which "
+     "all but f clocks are true (in protocol 1: all clocks, and without "
+     "Byzantine nodes)"},
     {Property::kFetchBound,
      "a log fetch buffers at most the size of the requested log plus "
      "one window (in protocol 2, two windows for a log that only one "

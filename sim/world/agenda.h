@@ -39,9 +39,10 @@ class Agenda {
     kLie,            // node, a liar, says to other what lies in slot `number`
     kWakeLiars,
     kHeal,
-    kRequest,     // of a client, at node; number: which, as Clients counts
-    kClient,      // asks for something, wherever
-    kLook,        // whether the run is over
+    kRequest,  // of a client, at node; number: which, as Clients counts
+    kClient,   // asks for something, wherever
+    kLook,     // whether the run is over
+    kPings,  // bring node the clocks of its peers; kNobody: all nodes, each second
     kTurn,        // node can go on with what waits for it
     kTransit,     // whether payloads are on their way from node to other
     kOperator,    // looks at its commands

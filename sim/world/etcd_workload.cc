@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "absl/algorithm/container.h"
+#include "sim/checkers/claims.h"
 #include "sim/choice/mix.h"
 #include "sim/plan/changes.h"
 
@@ -13,14 +14,9 @@ namespace distdb::sim {
 namespace {
 
 bool HasTrueTime(const Plan& plan) {
-  const auto is_zero = [](int64_t number) { return number == 0; };
   return (!HasByzantineMachines(plan) ||
           plan.config.entry_format >= kEntryFormat3) &&
-         absl::c_all_of(plan.wall_offset, is_zero) &&
-         absl::c_all_of(plan.drift_ppm, is_zero) &&
-         absl::c_none_of(plan.actions, [](const Action& action) {
-           return std::holds_alternative<ClockJump>(action.body);
-         });
+         HasTrueClocks(plan, /*error_max=*/0);
 }
 
 }  // namespace
@@ -91,7 +87,8 @@ bool EtcdWorkload::IsSettled() const {
   return AreClientsDone() &&
          absl::c_none_of(cluster_.endpoints, [this](const auto& each) {
            return cluster_.run.plan.Correct().Contains(each.first) &&
-                  each.second.LeadsWithOverdueLease();
+                  each.second.LeadsWithOverdueLease() &&
+                  nodes_.CanKnowTime(each.first);
          });
 }
 

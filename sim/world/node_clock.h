@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
 #include "core/event.h"
 #include "core/types.h"
@@ -33,15 +34,24 @@ class NodeClock {
   void Begin(Time now) {
     began_ = now.value();
     turn_began_ = now;
-    asked_ = asked_at_ = wanted_at_ = queued_at_ = kNever;
+    asked_ = asked_at_ = wanted_at_ = queued_at_ = suspended_at_ = kNever;
   }
   void Jump(Duration by) { wall_offset_ += by; }
+  // The monotonic clock stands still until Resume, or Begin.
+  void Suspend(Time now) { suspended_at_ = now; }
+  Time suspended_at() const { return suspended_at_; }
+  void Resume(Time now) {
+    began_ += now - std::exchange(suspended_at_, kNever);
+    turn_began_ = now;
+    asked_ = asked_at_ = kNever;
+  }
 
   // What a Tick says that comes now.
   Tick Read(Time now) const {
     const Duration wall = kWallEpoch + drift_.Elapsed(now.value());
     const Duration monotonic =
-        kBeginning + drift_.Elapsed(now.value() - began_);
+        kBeginning +
+        drift_.Elapsed(std::min(now, suspended_at_).value() - began_);
     return {.now = Time(monotonic), .wall_now = WallTime(wall + wall_offset_)};
   }
 
@@ -100,6 +110,7 @@ class NodeClock {
   // All that follows is in virtual time, except `asked_`.
   Duration began_ = 0;
   Time turn_began_;
+  Time suspended_at_ = kNever;
   Time asked_ = kNever;
   Time asked_at_ = kNever;
   Time wanted_at_ = kNever;

@@ -316,11 +316,16 @@ void Nodes::Apply(const Pause& pause) {
   if (pause.begins) {
     if (is_down) return;
     turns_.Pause(node);
-    run_.Count(FaultName::kPause);
-    return TellIncident(node, Incident::kPause);
+    run_.Count(pause.suspends ? FaultName::kSuspension : FaultName::kPause);
+    traffic_.SetSuspended(node, pause.suspends);
+    if (pause.suspends) HostOf(node).clock.Suspend(run_.now());
+    return TellIncident(node, Incident::kPause, pause.suspends ? 1 : 0);
   }
   turns_.EndPause(node);
+  traffic_.SetSuspended(node, false);
   if (!is_down) TellIncident(node, Incident::kGoesOn);  // Else a crash ends it.
+  if (!is_down && HostOf(node).clock.suspended_at() != kNever)
+    EndSuspension(node);
   turns_.GoOn(node);
 }
 
@@ -374,6 +379,48 @@ void Nodes::Apply(const ClockJump& jump) {
   run_.Count(is_false ? FaultName::kFalseClock : FaultName::kClockJump);
   HostOf(jump.node).clock.Jump(jump.by);
   TellIncident(jump.node, Incident::kClockJump, jump.by);
+  DelayReports(jump.node);
+}
+
+void Nodes::DelayReports(NodeId node) {
+  constexpr Duration kDelay = 10 * kMillisecond;
+  const Time at = run_.now() + kDelay;
+  HostOf(node).hears_clock_at.assign(hosts_.size(), at);
+  run_.agenda.Push(at, Agenda::Kind::kPings, node);
+}
+
+void Nodes::EndSuspension(NodeId node) {
+  Host& host = HostOf(node);
+  const Duration length = run_.now() - host.clock.suspended_at();
+  host.clock.Resume(run_.now());
+  DelayReports(node);
+  // TCP still delivers the reports that were sent as the machine stopped.
+  for (const NodeId peer : run_.plan.Replicas().Without(node)) {
+    if (replica(peer) == nullptr || !TellTime(node)) continue;
+    const auto earlier = [length](WallTime time) {
+      return WallTime(std::max<int64_t>(time.value() - length, 0));
+    };
+    StepClock(node, {.peer = peer,
+                     .wall_now = earlier(WallTimeOf(peer)),
+                     .log_time = earlier(replica(peer)->LogClock()),
+                     .sent_after = Time(host.owed.told().value() - 1)});
+  }
+}
+
+bool Nodes::CanKnowTime(NodeId node) const {
+  // Reports take a while, and drift adds to that.
+  constexpr Duration kApartMax = kClocksApartMax * 3 / 4;
+  if (replica(node) == nullptr) return true;
+  const NodeSet members = replica(node)->Voters().With(node);
+  const NodeSet up = members & run_.plan.Returning();
+  for (const NodeId earliest : up) {
+    const NodeSet close = up.Where([&](NodeId each) {
+      const Duration ahead = WallTimeOf(each) - WallTimeOf(earliest);
+      return ahead >= 0 && ahead <= kApartMax;
+    });
+    if (2 * close.size() > members.size()) return true;
+  }
+  return false;
 }
 
 }  // namespace distdb::sim

@@ -104,10 +104,14 @@ class Nodes {
   // A message of `peer` is about to come. With one each second, and with the first one,
   // comes what its clock shows. That of a liar shows anything.
   void TellClock(NodeId node, NodeId peer);
-  bool AwaitsClock(NodeId node, NodeId peer) {
-    return run_.now() >= HostOf(node).hears_clock_at[peer.value()];
+  // The same without a message, however recent the last report is.
+  void Ping(NodeId node, NodeId peer) {
+    HostOf(node).hears_clock_at[peer.value()] = run_.now();
+    TellClock(node, peer);
   }
-  WallTime WallTimeOf(NodeId node) {
+  // Whether a majority of the clocks that it hears after the healing agrees now.
+  bool CanKnowTime(NodeId node) const;
+  WallTime WallTimeOf(NodeId node) const {
     return HostOf(node).clock.Read(run_.now()).wall_now;
   }
   // `entry` has come up, which concerns one node alone: a kTick, or one of those
@@ -151,6 +155,10 @@ class Nodes {
   bool MayCrash(NodeId node) const;
   // Not given: a power cut or a crash of the process, drawn.
   void CrashByChance(NodeId node, std::optional<Crash::Kind> kind = {});
+  void StepClock(NodeId node, const PeerClock& clock);
+  // After its clocks have jumped, a node asks its peers for theirs.
+  void DelayReports(NodeId node);
+  void EndSuspension(NodeId node);
   void TellIncident(NodeId node, Incident incident, Duration by = 0);
   // What no plan may bring about: a node that cannot start, or a log that does
   // not come back as it should.

@@ -108,8 +108,15 @@ void Nodes::TellClock(NodeId node, NodeId peer) {
   if (run_.plan.liars.Contains(peer)) {
     for (StateMark& state : clock.states) ++state.checksum;
   }
+  StepClock(node, clock);
+}
+
+void Nodes::StepClock(NodeId node, const PeerClock& clock) {
+  Host& host = HostOf(node);
   if (has_effects_) effects_.Clear();
   host.replica->Step(clock, effects_);
+  host.owed.Ask(effects_.next_deadline);
+  QueueTick(node, host, host.clock.Ask(effects_.next_deadline, run_.now()));
   host.repair.NoteMarks(clock);
   // A real node would now recover as after a lost disk. This one waits on.
   if (std::exchange(effects_.differs, false)) {
@@ -123,7 +130,7 @@ void Nodes::TellClock(NodeId node, NodeId peer) {
   }
   has_effects_ = !effects_.empty();
   for (Observer* observer : run_.audience.watchers()) {
-    observer->OnClock(run_.now(), node, clock);
+    observer->OnClock(run_.now(), node, clock, effects_.next_deadline);
   }
 }
 
@@ -172,7 +179,8 @@ void Nodes::LeaveReply(NodeId node, const Reply& reply) {
   script_.HearReply(reply);
   if (!clients_.HaveBegun()) return;
   const bool is_done = reply.status.ok() || IsFinalRefusal(reply.status) ||
-                       (is_full && IsHeldBack(node));
+                       (is_full && IsHeldBack(node)) ||
+                       (IsForUnknownTime(reply.status) && !CanKnowTime(node));
   clients_.HearReply(node, reply.request, is_done);
 }
 

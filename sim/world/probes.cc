@@ -16,6 +16,8 @@ namespace distdb::sim {
 namespace {
 
 constexpr char kProbedKey[] = "lock";
+// Its writes wait behind no other client's.
+constexpr ClientId kProbeClient{7};
 
 }  // namespace
 
@@ -47,7 +49,7 @@ std::optional<std::string> Probes::PrefixOf(NodeId node) const {
 void Probes::Ask(Time at, NodeId node, Command command) {
   waiting_[node] = ++last_request_;
   clients_.Ask(at, node,
-               {.client = ClientId(1),
+               {.client = kProbeClient,
                 .request = last_request_,
                 .command = std::move(command)});
 }
@@ -74,8 +76,7 @@ void Probes::BeginNextStage() {
     Operation set{.kind = OperationKind::kSet,
                   .key = prefix.value_or("") + "probe",
                   .value = Describe(node)};
-    // In protocol 2 a TTL counts from the clock of its origin.
-    if (prefix == "" && !run_.plan.false_clocks.Contains(node) &&
+    if (prefix == "" && nodes_.CanKnowTime(node) &&
         std::exchange(wants_ttl, false)) {
       set.key = kProbedKey;
       set.expiry = {Expiry::Kind::kIn, Ttl() / kMillisecond};
@@ -120,7 +121,8 @@ void Probes::OnReply(Time at, NodeId node, const Reply& reply) {
   CheckBound();
   const auto asked = waiting_.find(node);
   if (asked == waiting_.end() || asked->second != reply.request ||
-      !(reply.status.ok() || IsFinalRefusal(reply.status)))
+      !(reply.status.ok() || IsFinalRefusal(reply.status) ||
+        (IsForUnknownTime(reply.status) && !nodes_.CanKnowTime(node))))
     return;
   waiting_.erase(asked);
   if (stage_ == Stage::kExpiry && !reply.entries.empty()) {
@@ -128,7 +130,10 @@ void Probes::OnReply(Time at, NodeId node, const Reply& reply) {
     // A Byzantine member may write the key, as any client may.
     const bool is_ours = reply.version == version_ && reply.left >= 0 &&
                          !byzantine_entries_.contains(version_);
-    if (is_ours)
+    const NodeSet all = run_.plan.Returning();
+    if (is_ours && all == all.Where([this](NodeId each) {
+          return nodes_.CanKnowTime(each);
+        }))
       Ask(at + std::clamp(at - since_, 50 * kMillisecond, 2 * kSecond), node,
           Get{.key = kProbedKey});
   }

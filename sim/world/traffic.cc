@@ -191,6 +191,7 @@ DISTDB_ALWAYS_INLINE Fate Traffic::FateOf(const Copy& copy) {
   const NodeId from = copy.transmission.from;
   const NodeId to = copy.transmission.to;
   if (channels_.Of(to, from) != copy.channel) return Fate::kToCrashed;
+  if (IsSuspended(to)) return Fate::kCut;
   if (!partitions_.IsCut(from, to)) return Fate::kReceived;
   if (partitions_.UnderWay(from, to) == Partition::UnderWay::kSwallowed) {
     run_.Count(FaultName::kCut);

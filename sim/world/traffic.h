@@ -85,6 +85,12 @@ class Traffic {
   void SetPartition(const Partition& partition);
   // From now on nothing is lost, repeated or cut.
   void Heal();
+  // Messages that arrive at a suspended machine are lost.
+  void SetSuspended(NodeId node, bool is_suspended) {
+    suspended_ =
+        is_suspended ? suspended_.With(node) : suspended_.Without(node);
+  }
+  bool IsSuspended(NodeId node) const { return suspended_.Contains(node); }
   bool IsCut(NodeId from, NodeId to) const {
     return partitions_.IsCut(from, to);
   }
@@ -129,6 +135,7 @@ class Traffic {
   Eavesdropper eavesdropper_;
   Transits transits_;
   Partitions partitions_;
+  NodeSet suspended_;
   bool partitions_only_delay_ = false;
   MessageSlab messages_;
   std::unique_ptr<LinkQueues> queues_;

@@ -67,6 +67,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kHeal:
     case Kind::kClient:
     case Kind::kLook:
+    case Kind::kPings:
     case Kind::kTurn:
     case Kind::kTransit:
     case Kind::kOperator:

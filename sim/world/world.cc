@@ -75,7 +75,13 @@ World::~World() = default;
 inline bool World::MustWait(const Entry& entry) {
   if (entry.kind == Kind::kTick && nodes_.IsVoid(entry)) return true;
   if (!turns_.MayWait()) return false;
-  if (entry.kind == Kind::kArrival) traffic_.LetFirstArrive(entry.number);
+  if (entry.kind == Kind::kArrival) {
+    traffic_.LetFirstArrive(entry.number);
+    if (traffic_.IsSuspended(traffic_.ReceiverAt(entry.number))) {
+      traffic_.Arrive(entry.number, std::get<Receive>(received_));
+      return true;
+    }
+  }
   return turns_.MakeWait(entry);
 }
 
@@ -113,6 +119,7 @@ void World::Run() {
     if (run_.plan.heal_at != kNever) {
       run_.agenda.Push(run_.plan.heal_at, Kind::kHeal);
     }
+    run_.agenda.Push(Time(kSecond), Kind::kPings, kNobody);
     for (const NodeId node : run_.plan.Replicas()) {
       if (!run_.plan.joiners.Contains(node) && MayStart(node))
         nodes_.Start(node);
@@ -195,8 +202,9 @@ void World::Handle(const Entry& entry) {
       return;
     case Kind::kClient:
       return clients_.GoOn();
+    case Kind::kPings:
+      return TellClocks(entry.node);
     case Kind::kLook:
-      TellClocks();
       if (HasProbes(run_.plan))
         probes_.Look(script_.last_ask(), HasByzantineLeader());
       is_over_ = ending_.Look();
@@ -475,17 +483,21 @@ bool World::HasByzantineLeader() const {
 }
 
 // Clocks come with messages. But an idle cluster sends none, and real nodes still ping.
-void World::TellClocks() {
-  for (const NodeId node : run_.plan.Replicas()) {
-    const Replica* const replica = nodes_.replica(node);
-    if (replica == nullptr || !replica->HasProtocol2()) continue;
-    for (const NodeId peer :
-         replica->Voters() & run_.plan.Returning().Without(node)) {
-      if (channels_.IsOpen(node, peer) && nodes_.AwaitsClock(node, peer) &&
-          nodes_.TellTime(node))
-        nodes_.TellClock(node, peer);
+void World::TellClocks(NodeId only) {
+  const NodeSet running = run_.plan.Replicas().Where([this](NodeId node) {
+    return nodes_.replica(node) != nullptr && !turns_.IsPaused(node);
+  });
+  for (const NodeId node : running) {
+    for (const NodeId peer : running.Without(node)) {
+      if ((only == kNobody || only == node) && channels_.IsOpen(node, peer) &&
+          !traffic_.IsCut(peer, node) && nodes_.TellTime(node))
+        nodes_.Ping(node, peer);
     }
   }
+  // Pings alone keep no run going.
+  if (only == kNobody &&
+      std::min(run_.agenda.NextTime(), script_.next_at()) != kNever)
+    run_.agenda.Push(run_.now() + kSecond, Kind::kPings, kNobody);
 }
 
 }  // namespace distdb::sim

@@ -110,6 +110,7 @@ class World {
   // cannot collect its stream if a member outside of the core does not tell its
   // watermark to all. Never true in the first seconds after the healing.
   bool IsHeldBack(NodeId node) const { return nodes_.IsHeldBack(node); }
+  bool CanKnowTime(NodeId node) { return nodes_.CanKnowTime(node); }
 
  private:
   using Kind = Agenda::Kind;
@@ -132,7 +133,7 @@ class World {
   void Arrive(uint64_t place);
   void Connect(NodeId a, NodeId b);
   void TellPeerUp(NodeId node, NodeId peer);
-  void TellClocks();
+  void TellClocks(NodeId only);
   bool HasByzantineLeader() const;  // At any correct node.
   void LookAtTransit(NodeId from, NodeId to);
   void TellTransit(NodeId node, NodeId peer);

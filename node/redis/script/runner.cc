@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/command.h"
+#include "core/replica/write_checks.h"
 #include "core/types.h"
 #include "net/event_loop.h"
 #include "node/redis/script/space.h"
@@ -226,6 +227,18 @@ void ScriptRunner::Run(const StoreView& view, Group group) {
     if (!waiting_.empty()) GoLater();
     return;
   }
+  Transaction commit = space.Commit();
+  // Its deadlines are already counted from this node's time, so waiting would not help.
+  if (const absl::Status time = replica.CheckKnowsTime();
+      !time.ok() && SetsTtl(commit)) {
+    if (group.jobs.size() == 1) {
+      Answer(group.jobs.front(), time);
+    } else {
+      for (Waiting& each : group.jobs) each.alone = true;
+      RunAgain(std::move(group));
+    }
+    return GoLater();
+  }
   busy_.insert(group.keys.begin(), group.keys.end());
   const uint64_t request = ++last_request_;
   // A write of several clients must not be abandoned with one of them.
@@ -235,7 +248,7 @@ void ScriptRunner::Run(const StoreView& view, Group group) {
   }
   flights_.emplace(request, Flight{std::move(group), began});
   // It has no user: scripts run after a linearizable read, and several users' may share a write.
-  backend_->ExecuteFor(owner, kSelf, RequestId(request), space.Commit());
+  backend_->ExecuteFor(owner, kSelf, RequestId(request), std::move(commit));
 }
 
 void ScriptRunner::HandleCommitted(Flight flight, const Reply& reply) {

@@ -4,9 +4,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstdint>
 #include <ctime>
 #include <string>
+#include <thread>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -64,7 +67,8 @@ class ClocksTest : public ::testing::TestWithParam<ReplicationMode> {
   TestCluster cluster_;
 };
 
-INSTANTIATE_TEST_SUITE_P(Modes, ClocksTest, ::testing::Values(BRACHA, RAFT),
+INSTANTIATE_TEST_SUITE_P(Modes, ClocksTest,
+                         ::testing::Values(BRACHA, RAFT, ORDERED),
                          [](const auto& mode) {
                            return ReplicationMode_Name(mode.param);
                          });
@@ -100,6 +104,38 @@ TEST_P(ClocksTest, OneThatIsAnHourAheadChangesNothing) {
         absl::StrCat("the clock of node ", wrong, " is correct again"));
   }));
   EXPECT_EQ(cluster_.Counter(wrong, "keys_corrected"), 0);
+}
+
+TEST_P(ClocksTest, WithoutAMajorityThatAgreesNoTtlIsGranted) {
+  ASSERT_TRUE(Eventually([&] { return Ask(1, "SET short v EX 20") == "+OK"; }));
+  for (const int id : {3, 4}) SetClockAhead(id, -3'600 * kSecond);
+  for (int id = 1; id <= 4; ++id)
+    ASSERT_TRUE(Eventually([&] {
+      return cluster_.Counter(id, "time_unknown") == 1;
+    })) << id;
+  EXPECT_THAT(Ask(1, "DISTDB.STATUS"), HasSubstr("does not know the time"));
+  std::vector<std::string> refused = {"SET lock v EX 60",
+                                      "SET lock v EXAT 9000000000"};
+  if (GetParam() != BRACHA) {
+    refused.insert(
+        refused.end(),
+        {"EXPIRE short 60",
+         "EVAL \"return redis.call('set', 'lock', 'v', 'ex', 60)\" 0"});
+  }
+  for (const std::string& command : refused) {
+    EXPECT_THAT(Ask(1, command),
+                HasSubstr("the clock of node 3 is 3600 s behind"))
+        << command;
+  }
+  EXPECT_EQ(Ask(1, "SET plain v"), "+OK");
+  EXPECT_EQ(Ask(1, "EXISTS lock"), ":0");
+  // That nothing expires shows only over time, which is virtual here.
+  std::this_thread::sleep_for(std::chrono::seconds(90));
+  EXPECT_EQ(Ask(1, "EXISTS short"), ":1");
+  SetClockAhead(3, 0);
+  EXPECT_TRUE(Eventually([&] { return Ask(4, "SET lock v EX 60") == "+OK"; }));
+  EXPECT_NEAR(Number(4, "TTL lock"), 60, 1);
+  EXPECT_TRUE(Eventually([&] { return Ask(1, "EXISTS short") == ":0"; }));
 }
 
 // The time of a log never goes back: so it stays ahead once it has been so.
