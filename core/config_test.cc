@@ -72,10 +72,10 @@ TEST(ConfigTest, EachFieldOutOfItsRangeIsRefusedByNameWithTheRange) {
        "payload_bytes_max is 18446744073709551615: must be between 1114134 and "
        "33554432"},
       {[](Config& c) { c.waiting_bytes_max = c.payload_bytes_max; },
-       "waiting_bytes_max is 2097152: must be between 2097296 and "
+       "waiting_bytes_max is 2097152: must be between 2097304 and "
        "1099511627776"},
       {[](Config& c) { c.waiting_bytes_max = kHuge; },
-       "waiting_bytes_max is 18446744073709551615: must be between 2097296 and "
+       "waiting_bytes_max is 18446744073709551615: must be between 2097304 and "
        "1099511627776"},
       {[](Config& c) { c.waiting_reads_bytes_max = 0; },
        "waiting_reads_bytes_max is 0: must be between 131265 and "

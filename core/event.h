@@ -151,6 +151,8 @@ struct PeerClock {
   // By this node's monotonic clock, the report was not sent before then. kNever: it was sent just
   // now.
   Time sent_after = kNever;
+  Duration uptime =
+      0;  // What the monotonic clock shows there; 0: it is not known.
 };
 
 // An operator wants these members, who are one change away from those that there are. In a

@@ -80,7 +80,7 @@ inline size_t MemoryUse::Total() const {
 
 // What a client's write, a batch of them, and a read cost beside their bytes.
 inline constexpr size_t kWaitingWriteBytes = 48;
-inline constexpr size_t kWaitingBatchBytes = 96;
+inline constexpr size_t kWaitingBatchBytes = 104;
 inline constexpr size_t kWaitingReadBytes = 192;
 
 // What a delivered instance that is kept costs beside its payload, in the

@@ -635,8 +635,7 @@ absl::Status Replica::CheckKnowsTime() const {
 
 int64_t Replica::TimeLeftOf(int64_t lease) const {
   const Lease& found = *store_.leases()->Find(lease);
-  const std::optional<Time> end =
-      expiry_voter_.timers().EndOf(lease, found.renewal);
+  const std::optional<Time> end = expiry_voter_.EndOf(lease, found.renewal);
   return std::max<int64_t>(end.has_value() ? (*end - time_.now()) / kMillisecond
                                            : found.ends_at - LogTime(),
                            0);

@@ -241,6 +241,36 @@ TEST(ReplicaTransactionsTest, TheNextLeaderGoesOnWithTheTimeOfTheLog) {
   EXPECT_EQ(cluster.Get(other, "lock"), "(nil)");
 }
 
+TEST(ReplicaTransactionsTest,
+     AMachineStoppedWithAllItsClocksConfirmsNoShortLock) {
+  for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
+    for (int trial = 0; trial < 8; ++trial) {
+      Cluster cluster(4, [&](Config& config) {
+        config.mode = mode;
+        config.entry_format = kLatestEntryFormat;
+      });
+      cluster.Run();
+      // For that machine, it is as if all other clocks jumped.
+      const int stopped = trial % 4;
+      const Duration length = (trial < 4 ? 3 : 25) * kSecond;
+      for (int node = 0; node < 4; ++node)
+        cluster.ShiftClock(node, node == stopped ? 0 : length);
+      cluster.Step(stopped, Request{ClientId(1), RequestId(1),
+                                    Transaction{{}, {SetFor("lock", 30'000)}}});
+      cluster.Tick(stopped);
+      cluster.Run(29 * kSecond);
+      ASSERT_EQ(cluster.replies(stopped).size(), 1u);
+      const absl::Status status = cluster.replies(stopped)[0].status;
+      EXPECT_TRUE(status.ok() ? cluster.Get(stopped, "lock") == "v"
+                              : absl::StrContains(status.message(), "clocks"))
+          << status;
+      EXPECT_TRUE(
+          Ask(cluster, stopped, Transaction{{}, {SetFor("next", 1'000)}})
+              .status.ok());
+    }
+  }
+}
+
 TEST(ReplicaTransactionsTest, WritesWaitForTheTimeOnlyBehindTheirClientsTtl) {
   for (const bool is_corrected : {false, true}) {
     Cluster cluster = MakeCluster();

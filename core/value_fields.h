@@ -163,7 +163,7 @@ void FieldsOf(Archive& archive, Transit& transit) {
 template <typename Archive>
 void FieldsOf(Archive& archive, PeerClock& clock) {
   archive(clock.peer, clock.wall_now, clock.states, clock.log_time,
-          clock.sent_after);
+          clock.sent_after, clock.uptime);
 }
 
 template <typename Archive>

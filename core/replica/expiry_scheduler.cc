@@ -51,8 +51,9 @@ bool ExpiryScheduler::MayExpire() const {
 
 void ExpiryScheduler::NoteLeadership() {
   // No lease is renewed while the time is unknown, so they then get the grace of an election.
-  const uint64_t term = MayExpire() ? replicator_.Leads()->term : 0;
-  if (std::exchange(led_term_, term) == term || term == 0) return;
+  if (!MayExpire()) return;
+  const std::pair period(replicator_.Leads()->term, time_.known_since());
+  if (std::exchange(led_, period) == period) return;
   must_extend_leases_ = true;
   leases_not_before_ = time_.now();
 }

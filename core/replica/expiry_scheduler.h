@@ -15,6 +15,7 @@
 #define DISTDB_CORE_REPLICA_EXPIRY_SCHEDULER_H_
 
 #include <cstdint>
+#include <utility>
 
 #include "core/config.h"
 #include "core/effects.h"
@@ -56,7 +57,7 @@ class ExpiryScheduler {
   void Expire(Effects& effects);
 
   void Fields(auto& archive) {
-    archive(deadline_, not_before_, led_term_, must_extend_leases_,
+    archive(deadline_, not_before_, led_, must_extend_leases_,
             leases_not_before_);
   }
 
@@ -79,7 +80,7 @@ class ExpiryScheduler {
   WriteQueue& writes_;
   Time deadline_ = kNever;
   Time not_before_;
-  uint64_t led_term_ = 0;
+  std::pair<uint64_t, Time> led_;  // The term, and Timekeeper::known_since.
   bool must_extend_leases_ = false;
   Time leases_not_before_;
 };

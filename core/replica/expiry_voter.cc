@@ -76,8 +76,11 @@ void ExpiryVoter::Poll(int faults, Effects& effects) {
   const Time now = time_.now();
   deadline_ = time_.AwaitsTicks() ? now + 2 * kInterval : kNever;
 
-  const bool knew_time = std::exchange(knew_time_, time_.knows_time());
-  if (!knew_time_) return;
+  if (const Duration missed =
+          time_.missed() - std::exchange(missed_, time_.missed());
+      missed > 0)
+    timers_.NoteMissed(missed);
+  if (!time_.knows_time()) return;
   // A reconfiguration drops all votes, and may leave gaps in the writes that are held.
   if (std::exchange(configuration_, members.number) != members.number) {
     timers_.Rebuild(store_.leases(), now, time_.LogTime());
@@ -86,9 +89,11 @@ void ExpiryVoter::Poll(int faults, Effects& effects) {
   }
   // The others keep timers only to report them.
   if (!members.voters.Contains(self_)) return;
+  const bool is_time_new =
+      std::exchange(known_since_, time_.known_since()) != time_.known_since();
   const Leadership view = replicator_.Leads().value_or(Leadership());
   if (std::exchange(view_, view.term) != view.term ||
-      !view.leader.has_value() || !knew_time)
+      !view.leader.has_value() || is_time_new)
     grace_until_ = now + LeaseTimers::kGrace;
 
   if (phase_ == Phase::kBarrier && replicator_.MayTick()) {

@@ -42,7 +42,12 @@ class ExpiryVoter {
         replicator_(*replicator) {}
 
   Time deadline() const { return deadline_; }
-  const LeaseTimers& timers() const { return timers_; }
+  // See LeaseTimers::EndOf.
+  std::optional<Time> EndOf(int64_t lease, uint64_t renewal) const {
+    const std::optional<Time> end = timers_.EndOf(lease, renewal);
+    return end.has_value() ? std::optional(*end - (time_.missed() - missed_))
+                           : end;
+  }
 
   void NoteChanged(const std::vector<int64_t>& leases);
   // A state transfer has replaced the store.
@@ -51,8 +56,8 @@ class ExpiryVoter {
   void Poll(int faults, Effects& effects);
 
   void Fields(auto& archive) {
-    archive(timers_, configuration_, view_, knew_time_, grace_until_, phase_,
-            since_, clock_, tick_, seq_, not_before_, deadline_);
+    archive(timers_, configuration_, view_, known_since_, missed_, grace_until_,
+            phase_, since_, clock_, tick_, seq_, not_before_, deadline_);
   }
 
  private:
@@ -75,7 +80,8 @@ class ExpiryVoter {
   std::optional<uint32_t>
       configuration_;  // Unset while the timers are incomplete.
   uint64_t view_ = 0;
-  bool knew_time_ = false;
+  Time known_since_;
+  Duration missed_ = 0;  // Of Timekeeper::missed, what the timers know.
   Time grace_until_;
 
   Phase phase_ = Phase::kIdle;

@@ -39,6 +39,11 @@ class LeaseTimers {
   // the log clock plus kGrace, but at most its TTL.
   void Rebuild(const Leases* leases, Time now, int64_t log_time);
 
+  // The monotonic clock has missed so much time. That makes no timer due earlier.
+  void NoteMissed(Duration time) {
+    for (auto& [id, timer] : timers_) timer.ends = timer.ends - time;
+  }
+
   // Takes the leases that are due out of the queue, with their renewals, until Requeue.
   std::vector<std::pair<int64_t, uint64_t>> TakeDue(Time now, size_t count_max);
   void Requeue(int64_t id);

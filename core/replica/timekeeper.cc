@@ -49,12 +49,13 @@ absl::Status Timekeeper::Refusal(NodeSet peers) const {
 }
 
 void Timekeeper::Tick(Time now, WallTime wall_now) {
-  now_ = now;
+  const WallTime expected = clocks_.Own() + (now - std::exchange(now_, now));
   const Time jumped_at = clocks_.jumped_at();
   clocks_.Tell(now, wall_now);
   if (clocks_.jumped_at() != jumped_at) {
     awaits_reports_until_ = now + kReportsWithin;
     trusts_own_clock_ = jumped_at == kNever;
+    jump_ = jumped_at == kNever ? 0 : clocks_.Own() - expected;
     reports_.clear();
     has_heard_voters_ = false;
   }
@@ -71,6 +72,7 @@ void Timekeeper::NotePeerClock(const PeerClock& report, bool has_log_clock) {
   if (!clocks_.Hear(report.peer, report.wall_now, report.sent_after)) return;
   NoteMiddle();
   if (!has_log_clock) return;
+  NoteUptime(report.peer, report.uptime);
   const Timestamp reported(static_cast<uint64_t>(report.log_time.value()));
   const auto last = reports_.find(report.peer);
   if (resumed_at_ != kNever &&
@@ -79,7 +81,25 @@ void Timekeeper::NotePeerClock(const PeerClock& report, bool has_log_clock) {
   if (IsPossible(reported)) reports_[report.peer] = {reported, now_};
 }
 
+// If the voters' monotonic clocks have gained what the wall clock has, the jump was a suspension. A
+// Byzantine voter can only turn a step into one, which understates the time left of leases.
+void Timekeeper::NoteUptime(NodeId voter, Duration uptime) {
+  if (uptime <= 0 || uptime > kNever.value() / 2) return;
+  const Duration ahead = uptime - now_.value();
+  const Duration before =
+      std::exchange(uptimes_.try_emplace(voter, ahead).first->second, ahead);
+  const Duration gain = std::min(ahead - before, jump_);
+  if (gain <= Clocks::kJumpMin || 2 * gain < jump_) return;
+  missed_ += gain;
+  jump_ = 0;
+}
+
 void Timekeeper::NoteChanges() {
+  const bool knew_time = (held_ & 1) != 0;
+  if (knew_time && !knows_time_) lost_at_ = now_;
+  if (!knew_time && knows_time_ &&
+      (lost_at_ == kNever || now_ - lost_at_ > kReportsWithin))
+    known_since_ = now_;
   const auto holds =
       static_cast<uint8_t>((knows_time_ ? 1 : 0) | (has_heard_voters_ ? 2 : 0) |
                            (clocks_.HasMiddle() ? 4 : 0));

@@ -50,8 +50,18 @@ class Timekeeper {
   // After a start or a jump the peers' reports are due within a second. Until then, reads wait for
   // them. It is in the past once a majority has reported.
   Time awaits_reports_until() const { return awaits_reports_until_; }
+  // When it came to know the time, not counting the moments in which it awaited reports.
+  Time known_since() const { return known_since_; }
+  // In protocol 2: how much time its monotonic clock has missed in all, by those of the voters.
+  Duration missed() const { return missed_; }
   // In milliseconds since the Unix epoch.
   int64_t LogTime() const;
+  // How far the log clock is ahead of the monotonic one.
+  Duration LogLead() const { return LogTime() * kMillisecond - now_.value(); }
+  // Whether the time is known, and has not stepped forward since LogLead was that.
+  bool Confirms(Duration log_lead) const {
+    return knows_time_ && LogLead() - log_lead <= kClocksApartMax;
+  }
   // How far the log's time is ahead of the wall clocks.
   Duration LogOffset() const { return log_clock_.Offset(clocks_); }
 
@@ -89,7 +99,8 @@ class Timekeeper {
   void Fields(auto& archive) {
     archive(now_, clocks_, log_clock_, knows_time_, last_known_,
             trusts_own_clock_, awaits_reports_until_, reports_,
-            has_heard_voters_, resumed_at_, held_, has_news_);
+            has_heard_voters_, resumed_at_, held_, has_news_, known_since_,
+            lost_at_, uptimes_, jump_, missed_);
   }
 
  private:
@@ -97,6 +108,7 @@ class Timekeeper {
     return Timestamp(static_cast<uint64_t>(store_.time()) * kMillisecond);
   }
   void NoteMiddle();
+  void NoteUptime(NodeId voter, Duration uptime);
   // For the entries of a log that has never had a time. 0 while reports are due.
   WallTime Beginning() const;
 
@@ -115,6 +127,13 @@ class Timekeeper {
   Time resumed_at_ = kNever;
   uint8_t held_ = 0;  // The conditions of the last NoteChanges.
   bool has_news_ = false;
+  Time known_since_;
+  Time lost_at_ = kNever;  // When it last ceased to know the time.
+  // How far each voter's monotonic clock was ahead of the own one.
+  std::map<NodeId, Duration> uptimes_;
+  Duration jump_ =
+      0;  // The part of the wall clock's last jump forward that may still be missed.
+  Duration missed_ = 0;
 };
 
 }  // namespace distdb

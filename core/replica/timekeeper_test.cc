@@ -40,6 +40,29 @@ TEST(TimekeeperTest, ASuspensionOfAnyLengthCountsOnceThePeersHaveReported) {
   }
 }
 
+TEST(TimekeeperTest, TheVotersUptimesTellASuspensionFromAStep) {
+  for (const Duration gain : {Duration{0}, 25 * kSecond}) {
+    Store store;
+    Timekeeper time(4, store);
+    const auto step = [&](Time now, WallTime wall, Duration uptime) {
+      time.Tick(now, wall);
+      for (const int voter : {0, 1, 2, 3}) {
+        if (voter > 0)
+          time.NotePeerClock(
+              {.peer = NodeId(voter), .wall_now = wall, .uptime = uptime},
+              true);
+        time.FollowVoters(NodeSet::FirstN(4), 1, /*is_voter=*/true);
+        time.NoteChanges();
+      }
+    };
+    step(Time(1), WallTime(100 * kSecond), kSecond);
+    step(Time(1 + kSecond), WallTime(126 * kSecond), 2 * kSecond + gain);
+    EXPECT_EQ(time.missed(), gain);
+    // Otherwise an unsteady clock would extend all leases again and again.
+    EXPECT_EQ(time.known_since(), Time(1));
+  }
+}
+
 TEST(TimekeeperTest, AWrongClockInABareQuorumLeavesTheTimeUnknown) {
   Store store;
   store.LetTimeGoOn(100'000, {});

@@ -27,6 +27,9 @@ namespace {
 constexpr absl::string_view kDoneUnseen =
     "the write was committed, but this node was too far behind to see its "
     "result";
+constexpr absl::string_view kTtlInDoubt =
+    "the write was committed, but its TTL may end early, because the clocks "
+    "jumped meanwhile; do not rely on it as a lock";
 // What a waiting write takes beside its bytes, if it has a batch to itself.
 constexpr size_t kWriteOverhead = kWaitingWriteBytes + kWaitingBatchBytes;
 
@@ -221,9 +224,10 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
   }
   Batch& batch = open_.back();
   batch.range_compares += static_cast<uint16_t>(range_compares);
-  batch.sets_ttl |= SetsTtl(request.command);
   batch.writes.push_back({request.client, request.request,
-                          static_cast<uint32_t>(mutations), deadline, kind});
+                          static_cast<uint32_t>(mutations), deadline, kind,
+                          SetsTtl(request.command)});
+  batch.sets_ttl |= batch.writes.back().sets_ttl;
   open_bytes_ +=
       bytes + batch.builder.BytesFor(request.account) + kWriteOverhead;
   timeout_at_ = std::min(timeout_at_, deadline);
@@ -277,6 +281,7 @@ void WriteQueue::Propose(Effects& effects) {
     Payload payload(batch.builder.Build(clock_.Issue(time_.wall_now())));
     const InstanceId id = replicator_.Propose(payload, effects);
     batch.seq = id.seq;
+    batch.log_lead = time_.LogLead();
     if (!has_one_log_) batch.payload = payload;
     effects.proposed.push_back({id, std::move(payload)});
   }
@@ -354,6 +359,9 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
   // know an earlier write.
   const Payload& proposed = proposed_.front().payload;
   const bool is_ours = !proposed.has_value() || proposed == delivery.payload;
+  // A machine that was stopped with all its clocks learns that only from its peers.
+  const bool may_end_early = has_one_log_ && proposed_.front().sets_ttl &&
+                             !time_.Confirms(proposed_.front().log_lead);
   const std::vector<bool>& existed = applied.existed;
   size_t index = 0;
   size_t transactions = 0;
@@ -393,6 +401,8 @@ void WriteQueue::Complete(const Delivery& delivery, Applied applied,
         reply.results = std::move(outcome.results);
       }
     }
+    if (may_end_early && write.sets_ttl)
+      reply.status.Update(absl::DeadlineExceededError(kTtlInDoubt));
     if (!write.is_answered) effects.replies.push_back(std::move(reply));
   }
   DropFirstProposed();

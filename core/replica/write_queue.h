@@ -104,10 +104,12 @@ class WriteQueue {
     uint32_t mutations = 0;
     Time deadline;
     Kind kind = Kind::kWrite;
+    bool sets_ttl = false;
     bool is_answered = false;
 
     void Fields(auto& archive) {
-      archive(client, request, mutations, deadline, kind, is_answered);
+      archive(client, request, mutations, deadline, kind, sets_ttl,
+              is_answered);
     }
   };
   struct Batch {
@@ -116,6 +118,7 @@ class WriteQueue {
 
     Seq seq;
     Payload payload;  // As proposed. Unset where the leader adds the timestamp.
+    Duration log_lead = 0;  // Timekeeper::LogLead, as it was proposed.
     uint16_t range_compares = 0;
     bool sets_ttl = false;
     uint32_t answered = 0;  // Caches FirstUnanswered, and is not recorded.
@@ -126,7 +129,8 @@ class WriteQueue {
       return answered;
     }
     void Fields(auto& archive) {
-      archive(builder, writes, range_compares, sets_ttl, seq, payload);
+      archive(builder, writes, range_compares, sets_ttl, log_lead, seq,
+              payload);
     }
   };
   static_assert(sizeof(Waiting) <= kWaitingWriteBytes);

@@ -43,7 +43,6 @@ class Clocks {
 
   // These are the members now.
   void SetMembers(NodeSet members);
-  bool IsAlone() const { return nodes_ == 1; }
 
   // This node's own clock, on each Tick.
   void Tell(Time now, WallTime wall_now);

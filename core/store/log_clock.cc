@@ -29,8 +29,7 @@ void LogClock::Tick(Time now, Timestamp seen, bool knows_time,
       std::exchange(is_set_, knows_time) ? kClocksApartMax : 0;
   if (!knows_time) return;
   const Timestamp reached = AsTimestamp(clocks.Reached());
-  if (reached > time_ + static_cast<uint64_t>(lag_max) &&
-      (!clocks.IsAlone() || begins)) {
+  if (reached > time_ + static_cast<uint64_t>(lag_max)) {
     time_ = reached;
     return;
   }

@@ -7,8 +7,7 @@
 //
 // Only where a majority of the clocks has gone far beyond it, as after a night without
 // power, it steps forward at once. So it does whenever a node comes to know the time,
-// however small the step: that counts an outage or a suspension. It never goes back. A
-// node that is alone has only its own clock, which it believes as it starts.
+// however small the step: that counts an outage or a suspension. It never goes back.
 
 #ifndef DISTDB_CORE_STORE_LOG_CLOCK_H_
 #define DISTDB_CORE_STORE_LOG_CLOCK_H_

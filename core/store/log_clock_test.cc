@@ -91,7 +91,7 @@ TEST_F(LogClockTest, WithoutOthersItGoesOnFromTheLog) {
   EXPECT_EQ(After(10), At(710));
 }
 
-TEST(LogClockAloneTest, BelievesItsClockAsItStarts) {
+TEST(LogClockAloneTest, FollowsItsClockForwardSoThatNoRestartMakesItJump) {
   Clocks clocks(1);
   LogClock clock;
   clocks.Tell(Time(1), Wall(5'000));
@@ -99,7 +99,7 @@ TEST(LogClockAloneTest, BelievesItsClockAsItStarts) {
   EXPECT_EQ(clock.time(), At(5'000));
   clocks.Tell(Time(1 + kSecond), Wall(5'001 + kHour));
   clock.Tick(Time(1 + kSecond), At(5'000), /*knows_time=*/true, clocks);
-  EXPECT_LE(clock.time(), At(5'002));
+  EXPECT_EQ(clock.time(), At(5'001 + kHour));
 }
 
 TEST(RestartedLogClockTest, DoesNotLagByTheAgeOfTheLastEntry) {

@@ -40,6 +40,7 @@ struct Vitals {
   FoundingState founding = FoundingState::kHasData;
   // In bracha and broadcast: its watermark for each origin.
   std::vector<Seq> delivered;
+  Duration uptime = 0;  // Its monotonic clock, as the ping left.
 
   friend bool operator==(const Vitals&, const Vitals&) = default;
 };

@@ -326,7 +326,8 @@ Vitals LocalReplica::OwnVitals() const {
           .disk_is_on_reserve = driver().log().is_on_reserve(),
           .founding = driver().is_suspended() ? FoundingState::kWaiting
                                               : founding().state(),
-          .delivered = DeliveredBy(replica())};
+          .delivered = DeliveredBy(replica()),
+          .uptime = EventLoop::ReadClock().value()};
 }
 
 }  // namespace distdb

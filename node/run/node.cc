@@ -580,8 +580,9 @@ void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   NotePeerWaiting(peer, vitals.founding == FoundingState::kWaiting);
   MaybeResumeReplica().IgnoreError();  // Run tries again, and reports it.
   if (http_ != nullptr) http_->NotePeerUrl(peer, vitals.http_url);
+  const Time since = peers_.links().Stats(peer).SentAfter();
   const WallTime clock =
-      clock_watch_.Hear(peer, vitals.wall_now, EventLoop::ReadClock());
+      clock_watch_.Hear(peer, vitals.wall_now, since, EventLoop::ReadClock());
   if (clock == WallTime(0)) return;  // It is of an earlier release.
   // Or a long turn would count twice, and the log clock never goes back.
   const Duration late = local_.driver().TimeInTurn();
@@ -589,8 +590,7 @@ void Node::OnVitals(NodeId peer, const Vitals& vitals) {
     return WallTime(std::max(time.value(), late) - late);
   };
   HandleFrom(peer, PeerClock{peer, at_start(clock), vitals.states,
-                             at_start(vitals.log_time),
-                             peers_.links().Stats(peer).SentAfter()});
+                             at_start(vitals.log_time), since, vitals.uptime});
   const Replica& replica = local_.replica();
   for (const ClockWatch::News& news : clock_watch_.Look(
            replica.clocks(), replica.config().self, replica.config().nodes)) {

@@ -14,14 +14,24 @@ std::string TellOffset(NodeId node, Duration offset) {
                          offset > 0 ? "ahead" : "behind");
 }
 
-WallTime ClockWatch::Hear(NodeId peer, WallTime shows, Time now) {
+WallTime ClockWatch::Hear(NodeId peer, WallTime shows, Time sent_after,
+                          Time now) {
   // No clock shows that; core takes no notice of it, either.
   if (shows <= WallTime(0)) return WallTime(0);
   // The year 2223. It leaves room to add the time that passes here.
   constexpr WallTime kLatestShown{8'000'000'000 * kSecond};
   Told& told = told_[peer];
-  told.ahead[told.count++ % kTold] =
-      std::min(shows, kLatestShown).value() - now.value();
+  const Duration ahead = std::min(shows, kLatestShown).value() - now.value();
+  // No delay explains so large a difference, so that clock has been set back.
+  const auto is_outdated = [&](Duration earlier) {
+    return earlier > ahead + (now - sent_after);
+  };
+  if (std::any_of(told.ahead.begin(),
+                  told.ahead.begin() +
+                      static_cast<ptrdiff_t>(std::min(told.count, kTold)),
+                  is_outdated))
+    told.count = 0;
+  told.ahead[told.count++ % kTold] = ahead;
   const size_t known = std::min(told.count, kTold);
   return WallTime(
       now.value() +

@@ -23,11 +23,12 @@ std::string TellOffset(NodeId node, Duration offset);
 
 class ClockWatch {
  public:
-  // So long a clock that has gone back may be taken for one that told late.
+  // So long a clock that has gone back a little may be taken for one that told late.
   static constexpr size_t kTold = 8;
 
-  // `peer` has told that its clock shows `shows`. Returns what it shows now.
-  WallTime Hear(NodeId peer, WallTime shows, Time now);
+  // `peer` has told that its clock shows `shows`, no earlier than `sent_after`. Returns what it
+  // shows now.
+  WallTime Hear(NodeId peer, WallTime shows, Time sent_after, Time now);
 
   // One sentence for each clock that has become wrong or right since the last call.
   struct News {

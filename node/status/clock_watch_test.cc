@@ -13,25 +13,24 @@ constexpr Time Now(int64_t seconds) { return Time(seconds * kSecond); }
 
 TEST(ClockWatchTest, WhatWasToldLateDoesNotMakeAClockWrong) {
   ClockWatch watch;
-  EXPECT_EQ(watch.Hear(kPeer, Wall(101), Now(1)), Wall(101));
+  EXPECT_EQ(watch.Hear(kPeer, Wall(101), Now(0), Now(1)), Wall(101));
   // It waited for four seconds.
-  EXPECT_EQ(watch.Hear(kPeer, Wall(102), Now(6)), Wall(106));
+  EXPECT_EQ(watch.Hear(kPeer, Wall(102), Now(1), Now(6)), Wall(106));
 }
 
 TEST(ClockWatchTest, TheLargestTimeThatAPeerCanSendDoesNotOverflow) {
   ClockWatch watch;
-  const WallTime first = watch.Hear(kPeer, WallTime(INT64_MAX), Now(1));
-  EXPECT_GT(watch.Hear(kPeer, Wall(102), Now(2)), first);
+  const WallTime first = watch.Hear(kPeer, WallTime(INT64_MAX), Now(0), Now(1));
+  EXPECT_GT(watch.Hear(kPeer, WallTime(INT64_MAX), Now(1), Now(2)), first);
 }
 
-TEST(ClockWatchTest, AClockThatGoesBackIsFollowedAfterAWhile) {
-  ClockWatch watch;
-  watch.Hear(kPeer, Wall(3'700), Now(0));
-  for (int64_t second = 1; second < 8; ++second) {
-    EXPECT_EQ(watch.Hear(kPeer, Wall(100 + second), Now(second)),
-              Wall(3'700 + second));
+TEST(ClockWatchTest, AClockThatGoesBackByMoreThanAnyDelayIsFollowedAtOnce) {
+  for (const int64_t step : {2, 60, 3'600}) {
+    ClockWatch watch;
+    watch.Hear(kPeer, Wall(5'001), Now(0), Now(1));
+    EXPECT_EQ(watch.Hear(kPeer, Wall(5'002 - step), Now(1), Now(2)),
+              Wall(5'002 - step));
   }
-  EXPECT_EQ(watch.Hear(kPeer, Wall(108), Now(8)), Wall(108));
 }
 
 TEST(ClockWatchTest, EachClockThatIsWrongIsToldOnce) {

@@ -205,9 +205,10 @@ std::vector<ScriptRunner::Group> ScriptRunner::TakeGroups() {
 
 void ScriptRunner::Run(const StoreView& view, Group group) {
   const ReplicaStatus& replica = backend_->replica();
+  const absl::Status time = replica.CheckKnowsTime();
   ScriptSpace space(*view, replica.LogTime() - replica.ExpiriesAhead(),
                     value_bytes_max_, replica.ExpiriesAhead(),
-                    replica.ExpiresByVotes());
+                    replica.ExpiresByVotes() || !time.ok());
   const Time began = EventLoop::ReadClock();
   size_t done = 0;
   while (done < group.jobs.size() && space.bytes() < kGroupBytesMax &&
@@ -228,10 +229,13 @@ void ScriptRunner::Run(const StoreView& view, Group group) {
     return;
   }
   Transaction commit = space.Commit();
-  // Its deadlines are already counted from this node's time, so waiting would not help.
-  if (const absl::Status time = replica.CheckKnowsTime();
-      !time.ok() && SetsTtl(commit)) {
-    if (group.jobs.size() == 1) {
+  busy_.insert(group.keys.begin(), group.keys.end());
+  // Its deadlines are counted from this node's time, so it must run again once that is known.
+  if (!time.ok() && SetsTtl(commit)) {
+    constexpr Duration kPause = 50 * kMillisecond;
+    Free(group.keys, began + kPause);
+    if (group.jobs.size() == 1 &&
+        began + 4 * kPause >= group.jobs.front().deadline) {
       Answer(group.jobs.front(), time);
     } else {
       for (Waiting& each : group.jobs) each.alone = true;
@@ -239,7 +243,6 @@ void ScriptRunner::Run(const StoreView& view, Group group) {
     }
     return GoLater();
   }
-  busy_.insert(group.keys.begin(), group.keys.end());
   const uint64_t request = ++last_request_;
   // A write of several clients must not be abandoned with one of them.
   ClientId owner = group.jobs.front().client;
