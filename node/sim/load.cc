@@ -61,8 +61,10 @@ void Load::LimitMachines() {
   const uint64_t busiest = (plan_.has_log() ? nodes : 2) * copy;
   const auto shared =
       std::make_shared<host::Throttle>(byte_time(kLink, nodes * copy));
+  int slow_disks = load.slow_disks;
   for (Node* const node : cluster_.Nodes()) {
     host::Machine& machine = node->machine;
+    if (slow_disks-- > 0) machine.sync_time = load.slow_sync_time;
     machine.uplink =
         load.shares_link
             ? shared
@@ -183,6 +185,27 @@ std::string Load::FindUnserved(Time from, Time to) const {
 }
 
 void Load::AwaitRecoveryAndCheck() {
+  plan_.load.is_light() ? CheckLightLoad() : AwaitRecovery();
+  CheckTraffic();
+  for (host::Process* const process : processes_) host_.Kill(*process);
+  is_observing_ = false;
+}
+
+void Load::CheckLightLoad() {
+  const LoadPlan& load = plan_.load;
+  host_.Sleep(std::ssize(cluster_.all()) * load.writer_interval +
+              load.deadline);
+  std::string unserved;
+  for (const LoadClient& client : clients_) {
+    const PutCounts puts = client.Between(began_, kNever);
+    if (puts.served == 0 || puts.refused + puts.timed_out > 0)
+      absl::StrAppend(&unserved, "\n", client.name(), ": ", puts.Text());
+  }
+  Expect(Own().light_load, unserved.empty(),
+         "half of the capacity is not served:" + unserved);
+}
+
+void Load::AwaitRecovery() {
   for (const Action& burst : plan_.actions) {
     if (burst.act != Act::kBurst) continue;
     const Time from = burst.at + kSecond;
@@ -211,9 +234,6 @@ void Load::AwaitRecoveryAndCheck() {
     story_.Tell("load",
                 "has recovered within " + TimeText(Time(from - healed_at)));
   if (plan_.has_log() && plan_.has_only_bursts()) CheckStability();
-  CheckTraffic();
-  for (host::Process* const process : processes_) host_.Kill(*process);
-  is_observing_ = false;
 }
 
 void Load::CheckStability() {

@@ -46,6 +46,8 @@ class Load final : private StepObserver {
   Duration RecoveryBound() const;
   // Describes the clients that were not served between these times. Empty if all were.
   std::string FindUnserved(Time from, Time to) const;
+  void AwaitRecovery();
+  void CheckLightLoad();
   void CheckStability();
   void CheckTraffic();
   // Adds what was offered and served to the violation.

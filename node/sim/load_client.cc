@@ -50,7 +50,10 @@ PutCounts LoadClient::Between(Time from, Time to) const {
 }
 
 void LoadClient::Run() {
-  due_.emplace(plan_.TimeOfPut(host_.now(), index_), 1);
+  // The two clients of a node begin together, and the machines have just been slowed down.
+  const Duration wait =
+      load_.is_light() ? 2 * kSecond + index_ / 2 * load_.writer_interval : 0;
+  due_.emplace(plan_.TimeOfPut(host_.now() + wait, index_ * load_.clump), 1);
   while (true) {
     if (node_->is_lost) {
       Disconnect();
@@ -74,7 +77,11 @@ void LoadClient::SendDue() {
   while (due_.begin()->first <= host_.now()) {
     const auto [at, number] = *due_.begin();
     due_.erase(due_.begin());
-    if (number == 1) due_.emplace(plan_.TimeOfPut(at, clients_), 1);
+    if (number == 1) {
+      const bool ends_clump = ++puts_ % load_.clump == 0;
+      due_.emplace(plan_.TimeOfPut(at, ends_clump ? clients_ * load_.clump : 0),
+                   1);
+    }
     ++(number == 1 ? counts().offered : counts().retried);
     const Duration left = at + load_.deadline - host_.now();
     if (pipeline_ == nullptr || left <= 0) {

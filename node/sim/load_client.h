@@ -62,6 +62,7 @@ class LoadClient {
   Cluster& cluster_;
   host::Host& host_ = *host::Host::Current();
   Dice dice_;
+  int puts_ = 0;
   std::unique_ptr<PutPipeline> pipeline_;
   std::multimap<Time, int> due_;  // The numbers of future attempts.
   std::map<int32_t, Attempt> pending_;

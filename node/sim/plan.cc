@@ -288,6 +288,28 @@ void DrawLoad(Settings& draw, Plan& plan) {
   for (ClientPlan& client : plan.clients) client.pause_max = 3 * kSecond;
 }
 
+// Half of the capacity or less, without faults, but perhaps between distant nodes or with slow disks.
+void MakeLoadLight(Settings& draw, Plan& plan) {
+  LoadPlan& load = plan.load;
+  load.capacity = draw.OneOf({60, 120});
+  load.value_bytes = 15'000;
+  load.deadline = 5 * kSecond;
+  load.attempts = 1;
+  load.writer_interval = draw.OneOf({1, 3}) * kSecond;
+  load.clump = draw.OneOf({1, 1, 14});
+  if (draw.Below(2) == 1) {
+    load.slow_sync_time = draw.OneOf({20, 80}) * kMillisecond;
+    load.slow_disks =
+        1 + static_cast<int>(draw.Below(static_cast<uint64_t>(plan.voters)));
+  }
+  plan.network.latency = draw.OneOf({1, 25, 50, 150}) * kMillisecond;
+  plan.network.buffer_bytes = 4 << 20;
+  for (const char* const limit :
+       {"window", "election_timeout_ms", "request_timeout_ms"})
+    plan.settings.erase(limit);
+  plan.actions.clear();
+}
+
 // A run has only bursts, or also the other faults of load, or also the ordinary transient faults.
 void DrawLoadActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
   const uint64_t severity = draw.Below(3);
@@ -472,7 +494,11 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
                   plan.endpoints == 0;
   if (draw.Below(kLoadOneIn) == 4 || options.overload) {
     DrawLoad(draw, plan);
-    DrawLoadActions(chooser, draw, plan);
+    if (draw.Below(3) == 2) {
+      MakeLoadLight(draw, plan);
+    } else {
+      DrawLoadActions(chooser, draw, plan);
+    }
   }
   DrawDisks(chooser, plan);
   DrawLimits(chooser, plan);
@@ -546,6 +572,14 @@ std::string Describe(const Plan& plan) {
         load.value_bytes,
         load.shares_link ? "one shared link" : "one link for each node",
         load.attempts, load.deadline / kMillisecond);
+    if (load.is_light()) {
+      absl::StrAppendFormat(&text,
+                            "the load is light: %d puts at once; round trips "
+                            "of %d ms; syncs of %d ms at %d nodes\n",
+                            load.clump, 2 * plan.network.latency / kMillisecond,
+                            load.slow_sync_time / kMillisecond,
+                            load.slow_disks);
+    }
   }
   absl::StrAppend(
       &text, "faults and procedures:", plan.actions.empty() ? " none\n" : "\n");

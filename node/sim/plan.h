@@ -140,6 +140,14 @@ struct LoadPlan {
   size_t value_bytes = 0;
   Duration deadline = 0;  // Of each attempt.
   int attempts = 1;
+  // If set, the load is light: the nodes begin to write at this interval, and no put may fail.
+  Duration writer_interval = 0;
+  int clump = 1;  // A client sends so many puts at once.
+  // A sync takes so much longer at the first `slow_disks` machines.
+  Duration slow_sync_time = 0;
+  int slow_disks = 0;
+
+  bool is_light() const { return writer_interval > 0; }
 };
 
 struct Plan {

@@ -32,9 +32,10 @@ struct OwnProperties {
   Property authenticity;
   Property durability;
   Property recovery;  // A load that the cluster can carry is soon served again.
-  Property stability;  // Overload alone costs no leader and no lease.
-  Property traffic;    // Bytes sent per byte committed are bounded.
-  Property space;      // Deleting and compacting frees disk space.
+  Property light_load;  // Below half of the capacity, no put fails.
+  Property stability;   // Overload alone costs no leader and no lease.
+  Property traffic;     // Bytes sent per byte committed are bounded.
+  Property space;       // Deleting and compacting frees disk space.
   Property
       one_disk;  // One full disk affects only its node, and only while the data does not fit.
   Property damage;       // A bad byte costs only what it has damaged.

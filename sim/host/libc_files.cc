@@ -216,7 +216,7 @@ int fsync(int fd) {
   if (IsAboveWorkingDirectory(fd)) return 0;
   Disk& disk = host->self().machine.disk;
   const uint64_t round = disk.BeginSync();
-  host->Sleep(50 * kMicrosecond +
+  host->Sleep(50 * kMicrosecond + host->self().machine.sync_time +
               host->self().machine.disk_queue.Backlog(host->now()) +
               host->self().noise.Within(host->options().sync_time_max));
   Hang(*host, disk.faults().hangs_until);

@@ -44,6 +44,7 @@ struct Machine {
   Disk disk;
   Throttle disk_queue{
       0};  // A sync waits for the bytes that were written before it.
+  Duration sync_time = 0;  // Each sync takes so much longer.
   // It carries what is sent to other machines that have an uplink, which may be the same one.
   std::shared_ptr<Throttle> uplink;
   Duration cpu_byte_time = 0;  // See Host::Compute.

@@ -120,8 +120,21 @@ std::string DescribeOverload(const Plan& plan) {
           ? ""
           : absl::StrCat(", a burst of ", overload.burst_percent, "% for ",
                          DescribeTime(overload.burst_time)),
-      ", retries ", overload.retries, "; to be served within ",
-      DescribeTime(RecoveryBound(plan)), " after the faults end\n");
+      overload.clump == 1
+          ? ""
+          : absl::StrCat(", ", overload.clump, " writes at once"),
+      overload.IsLight()
+          ? absl::StrCat("; one more begins every ",
+                         DescribeTime(overload.writer_interval),
+                         ", and no write may fail\n")
+          : absl::StrCat(
+                ", retries ", overload.retries, "; to be served within ",
+                DescribeTime(RecoveryBound(plan)), " after the faults end\n"),
+      overload.slow_disks == 0
+          ? ""
+          : absl::StrCat(
+                "an fsync takes ", DescribeTime(overload.slow_fsync_time),
+                " longer at the first ", overload.slow_disks, " nodes\n"));
 }
 
 std::string DescribeNetwork(const Plan& plan, const ActionCounts& counts) {

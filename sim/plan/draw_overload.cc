@@ -19,9 +19,10 @@ class OverloadDrawer {
 
   void Draw() {
     DrawCluster();
+    if (Below(3) == 2) return DrawLightLoad();
     DrawClients();
     DrawLastingFaults();
-    DrawSpeeds();
+    DrawSpeeds(OneOf({60, 40}) * kMillisecond);
     if (plan_.overload.burst_time == 0 || Below(3) == 2) DrawOutage();
   }
 
@@ -83,6 +84,35 @@ class OverloadDrawer {
     plan_.heal_at = Time(draw_.active);
   }
 
+  // Below half of the capacity, and without faults. The idle cluster would commit each clump in well
+  // under its deadline.
+  void DrawLightLoad() {
+    Overload& overload = plan_.overload;
+    overload.value_bytes = OneOf({4'000u, 16'000u});
+    overload.one_origin = Below(6) == 5;
+    overload.writer_interval = OneOf({500, 2'000}) * kMillisecond;
+    overload.clump = OneOf({1u, 1u, 12u, 30u});
+    overload.steady_percent =
+        overload.clump == 1 ? OneOf({25u, 45u}) : OneOf({5u, 30u});
+    if (Below(2) == 1) {
+      overload.slow_disks = static_cast<uint32_t>(1 + Below(plan_.nodes()));
+      overload.slow_fsync_time = OneOf({20, 80}) * kMillisecond;
+    }
+    // The first few nodes may be near each other.
+    const Duration distance = OneOf({0, 25, 50, 150}) * kMillisecond;
+    const int64_t nodes = plan_.nodes();
+    const int64_t near = Below(2) * Below(nodes);
+    for (int64_t link = 0; link < nodes * nodes; ++link) {
+      if (distance > 0 && std::max(link / nodes, link % nodes) >= near)
+        plan_.network.link_delay[static_cast<size_t>(link)] = distance;
+    }
+    DrawSpeeds(OneOf({10, 20}) * kMillisecond);
+    if (overload.clump > 12) plan_.config.request_timeout = 5 * kSecond;
+    draw_.active =
+        kFirstWriterAt.value() + nodes * overload.writer_interval + 2 * kSecond;
+    plan_.heal_at = Time(draw_.active);
+  }
+
   void DrawLastingFaults() {
     const auto count =
         static_cast<uint64_t>(Below(FaultBudget(plan_.config) + 1));
@@ -100,10 +130,9 @@ class OverloadDrawer {
   }
 
   // One resource is the bottleneck, and the others are a few times as fast.
-  void DrawSpeeds() {
+  void DrawSpeeds(Duration per_write) {
     Overload& overload = plan_.overload;
     overload.shared_uplink = Below(2) == 1;
-    const Duration per_write = OneOf({60, 40}) * kMillisecond;
     const WriteBytes bytes = BytesPerWrite(plan_);
     const Duration* const slowest =
         OneOf({&overload.link_byte_time, &overload.link_byte_time,

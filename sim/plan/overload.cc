@@ -14,6 +14,11 @@ constexpr int64_t kVoteBytes = 200;
 
 }  // namespace
 
+Duration FixedFsyncTime(const Plan& plan, NodeId node) {
+  const bool is_slow = node.value() < plan.overload.slow_disks;
+  return plan.disk.fsync_time + (is_slow ? plan.overload.slow_fsync_time : 0);
+}
+
 NodeSet OriginsOf(const Plan& plan) {
   const NodeSet core = plan.Correct();
   return plan.overload.one_origin && !core.empty() ? NodeSet::Of(*core.begin())

@@ -1,7 +1,7 @@
 // The capacity of a cluster with Plan::overload, and the bounds that its run must keep. All of
 // them follow from the plan alone, so a replica cannot widen them by backing off.
 //
-// Each function requires plan.overload.IsOn().
+// Each function but FixedFsyncTime requires plan.overload.IsOn().
 
 #ifndef DISTDB_SIM_PLAN_OVERLOAD_H_
 #define DISTDB_SIM_PLAN_OVERLOAD_H_
@@ -20,6 +20,12 @@ inline constexpr ClientId kOpenLoopClient{1'000};
 
 // The longest that a step keeps an event loop busy. A real node needs less for any batch.
 inline constexpr Duration kStepTimeMax = 100 * kMillisecond;
+
+// In a light run, the cluster is ready by then.
+inline constexpr Time kFirstWriterAt{5 * kSecond};
+
+// The part of an fsync that does not depend on its bytes.
+Duration FixedFsyncTime(const Plan& plan, NodeId node);
 
 // The nodes to which the clients send.
 NodeSet OriginsOf(const Plan& plan);

@@ -54,8 +54,15 @@ struct Overload {
   uint32_t steady_percent = 33;
   uint32_t burst_percent = 200;
   Duration burst_time = 0;
+  // If set, the origins begin to write at this interval, and no write may fail.
+  Duration writer_interval = 0;
+  uint32_t clump = 1;  // So many writes reach one origin at once.
+  // An fsync takes so much longer at the first `slow_disks` nodes.
+  Duration slow_fsync_time = 0;
+  uint32_t slow_disks = 0;
 
   bool IsOn() const { return value_bytes > 0; }
+  bool IsLight() const { return writer_interval > 0; }
 };
 
 // What the Byzantine nodes of a scenario of mode ordered do; see scenario.proto.

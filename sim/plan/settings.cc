@@ -186,6 +186,12 @@ constexpr OfPlan kOverload[] = {
     Chance<&Plan::overload, &Overload::steady_percent>("steady_percent"),
     Chance<&Plan::overload, &Overload::burst_percent>("burst_percent"),
     Chance<&Plan::overload, &Overload::burst_time>("burst_time", kTime),
+    Chance<&Plan::overload, &Overload::writer_interval>("writer_interval",
+                                                        kTime),
+    Chance<&Plan::overload, &Overload::clump>("clump"),
+    Chance<&Plan::overload, &Overload::slow_fsync_time>("slow_fsync_time",
+                                                        kTime),
+    Chance<&Plan::overload, &Overload::slow_disks>("slow_disks"),
 };
 
 // A row for each element of the array `kArray`.

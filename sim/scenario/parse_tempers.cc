@@ -117,6 +117,7 @@ void ReadOverload(const Place& place, Reader& reader) {
   check("disk_byte_time", overload.disk_byte_time, 0, kMillisecond, "ns");
   check("loop_byte_time", overload.loop_byte_time, 0, kMillisecond, "ns");
   check("retries", overload.retries, 0, 10);
+  check("clump", overload.clump, 1, 1'000);
   check("steady_percent", overload.steady_percent, 1, 100);
   check("burst_percent", overload.burst_percent, 1, 10'000);
 }

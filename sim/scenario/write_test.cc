@@ -101,6 +101,10 @@ overload {
   steady_percent: 20
   burst_percent: 500
   burst_time: "50ms"
+  writer_interval: "1s"
+  clump: 3
+  slow_fsync_time: "80ms"
+  slow_disks: 2
 }
 later {
   window: 2

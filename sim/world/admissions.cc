@@ -38,6 +38,17 @@ void Admissions::Admit(NodeId node) {
   Schedule(node, admission.NextDeadline());
 }
 
+void Admissions::Ping(NodeId node, NodeId peer) {
+  const Plan& plan = run_.plan;
+  const auto delay = [&](NodeId from, NodeId to) {
+    return plan.network
+        .link_delay[from.value() * static_cast<size_t>(plan.nodes()) +
+                    to.value()];
+  };
+  const Duration round_trip = delay(node, peer) + delay(peer, node);
+  nodes_.Step(node, RoundTrip{peer, round_trip});
+}
+
 void Admissions::OnReply(Time at, NodeId node, const Reply& reply) {
   processes_.at(node).admission.NoteAnswered(reply, at);
   Schedule(node, at);

@@ -29,6 +29,8 @@ class Admissions final : public Checker {
   void Receive(NodeId node, uint64_t number);
   // A kAdmit has come up.
   void Admit(NodeId node);
+  // `peer` answers a ping of `node`, which is running.
+  void Ping(NodeId node, NodeId peer);
 
   void OnRecovered(Time at, NodeId node, const Recovered& recovered) override;
   void OnReply(Time at, NodeId node, const Reply& reply) override;

@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "core/message.h"
+#include "sim/plan/overload.h"
 
 namespace distdb::sim {
 namespace {
@@ -54,7 +55,7 @@ Duration DiskFaults::FsyncWait(NodeId node, const Disk& disk) {
 
 Duration DiskFaults::FsyncTime(NodeId node, const Disk& disk, Token covered) {
   const DiskPlan& plan = run_.plan.disk;
-  Duration time = plan.fsync_time;
+  Duration time = FixedFsyncTime(run_.plan, node);
   if (plan.fsync_jitter > 0) {
     time += run_.Draw(AboutLast(Decision::kFsyncTime, node, disk),
                       plan.fsync_jitter);

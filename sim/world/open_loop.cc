@@ -39,23 +39,33 @@ void OpenLoop::Offer() {
   const bool is_late = served_since_ - plan.heal_at > RecoveryBound(plan);
   if (is_late || oldest() - served_since_ > timeout) return Stop();
 
-  for (const uint32_t retries : std::exchange(to_retry_, {})) Send(retries);
-  Send(plan.overload.retries);
+  for (const uint32_t retries : std::exchange(to_retry_, {}))
+    Send(/*writes=*/1, retries);
+  Send(plan.overload.clump, plan.overload.retries);
   run_.last_offer = now;
   const bool is_burst =
       !run_.healed && plan.heal_at - now <= plan.overload.burst_time;
   const uint32_t percent =
       is_burst ? plan.overload.burst_percent : plan.overload.steady_percent;
-  run_.agenda.Push(now + TimePerWrite(plan) * 100 / percent,
-                   Agenda::Kind::kOffer);
+  run_.agenda.Push(
+      now + TimePerWrite(plan) * plan.overload.clump * 100 / percent,
+      Agenda::Kind::kOffer);
 }
 
-void OpenLoop::Send(uint32_t retries) {
-  const uint64_t number = attempts_++;
-  const NodeId node = origins_[number % origins_.size()];
-  pending_[kFirstOpenLoopRequest + number] = {node, run_.now(), retries};
-  run_.agenda.Push(run_.now(), Agenda::Kind::kOfferedWrite, node, NodeId(),
-                   number);
+void OpenLoop::Send(uint32_t writes, uint32_t retries) {
+  const Overload& overload = run_.plan.overload;
+  const size_t turn = turns_++ % origins_.size();
+  if (overload.IsLight() &&
+      run_.now() < kFirstWriterAt +
+                       static_cast<int64_t>(turn) * overload.writer_interval)
+    return;
+  const NodeId node = origins_[turn];
+  for (; writes > 0; --writes) {
+    const uint64_t number = attempts_++;
+    pending_[kFirstOpenLoopRequest + number] = {node, run_.now(), retries};
+    run_.agenda.Push(run_.now(), Agenda::Kind::kOfferedWrite, node, NodeId(),
+                     number);
+  }
 }
 
 std::optional<Request> OpenLoop::Take(uint64_t number) const {
@@ -89,6 +99,12 @@ void OpenLoop::OnStep(Time, NodeId node, const Event&, const Effects& effects) {
 void OpenLoop::Fail(const Attempt& attempt, absl::string_view why) {
   served_since_ = std::max(served_since_, attempt.sent_at);
   if (attempt.retries > 0) to_retry_.push_back(attempt.retries - 1);
+  if (run_.plan.overload.IsLight()) {
+    return Violate(NodeSet::Of(attempt.node),
+                   absl::StrCat("a load of ", run_.plan.overload.steady_percent,
+                                "% of the capacity is not served\nA write at ",
+                                Describe(attempt.node), " fails: ", why, "."));
+  }
   const Duration bound = RecoveryBound(run_.plan);
   if (attempt.sent_at - run_.plan.heal_at <= bound) return;
   Violate(

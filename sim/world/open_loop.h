@@ -6,6 +6,7 @@
 //
 //   ∀ writes w: sent(w) > heal_at + RecoveryBound ⇒ w succeeds
 //   bytes sent by all nodes ≤ TrafficBound(bytes committed), as the clients stop
+//   in a light run, ∀ writes w: w succeeds
 
 #ifndef DISTDB_SIM_WORLD_OPEN_LOOP_H_
 #define DISTDB_SIM_WORLD_OPEN_LOOP_H_
@@ -45,7 +46,8 @@ class OpenLoop final : public Checker {
     uint32_t retries = 0;  // That are left.
   };
 
-  void Send(uint32_t retries);
+  // To the origin whose turn it is, unless that has not begun to write.
+  void Send(uint32_t writes, uint32_t retries);
   void Fail(const Attempt& attempt, absl::string_view why);
   void Stop();
   int64_t CommittedBytes() const;
@@ -56,6 +58,7 @@ class OpenLoop final : public Checker {
   std::vector<NodeId> origins_;
   std::map<RequestId, Attempt> pending_;  // In the order of their sending.
   std::vector<uint32_t> to_retry_;        // Attempt::retries of each.
+  uint64_t turns_ = 0;
   uint64_t attempts_ = 0;
   uint64_t successes_ = 0;
   Time served_since_;                     // No later write has failed.

@@ -490,8 +490,11 @@ void World::TellClocks(NodeId only) {
   for (const NodeId node : running) {
     for (const NodeId peer : running.Without(node)) {
       if ((only == kNobody || only == node) && channels_.IsOpen(node, peer) &&
-          !traffic_.IsCut(peer, node) && nodes_.TellTime(node))
+          !traffic_.IsCut(peer, node) && nodes_.TellTime(node)) {
         nodes_.Ping(node, peer);
+        if (admissions_ != nullptr && nodes_.replica(node) != nullptr)
+          admissions_->Ping(node, peer);
+      }
     }
   }
   // Pings alone keep no run going.
