@@ -210,9 +210,11 @@ void Replica::Step(const Event& event, Effects& effects) {
   if (const auto* clock = std::get_if<PeerClock>(&event)) {
     if (members_.Contains(clock->peer)) {
       // Any number of the others may have false clocks.
-      if (Voters().Contains(clock->peer))
+      if (Voters().Contains(clock->peer)) {
+        if (!mode_.survives_liars) time_.CheckForStop(*clock);
         time_.NotePeerClock(*clock,
                             /*has_log_clock=*/config_.mode == Mode::kOrdered);
+      }
       CompareStates(*clock, effects);
     }
     KeepTime();

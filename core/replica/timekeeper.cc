@@ -81,14 +81,25 @@ void Timekeeper::NotePeerClock(const PeerClock& report, bool has_log_clock) {
   if (IsPossible(reported)) reports_[report.peer] = {reported, now_};
 }
 
+Duration Timekeeper::TakeUptimeGain(NodeId voter, Duration uptime) {
+  if (uptime <= 0 || uptime > kNever.value() / 2) return 0;
+  const Duration ahead = uptime - now_.value();
+  return ahead -
+         std::exchange(uptimes_.try_emplace(voter, ahead).first->second, ahead);
+}
+
+void Timekeeper::CheckForStop(const PeerClock& report) {
+  const Duration gain = TakeUptimeGain(report.peer, report.uptime);
+  const std::optional<Duration> ahead = clocks_.AheadOfOwn(report.peer);
+  if (gain > kClocksApartMax && ahead.has_value() &&
+      report.wall_now > clocks_.Own() + *ahead + kClocksApartMax)
+    clocks_.DropReports();
+}
+
 // If the voters' monotonic clocks have gained what the wall clock has, the jump was a suspension. A
 // Byzantine voter can only turn a step into one, which understates the time left of leases.
 void Timekeeper::NoteUptime(NodeId voter, Duration uptime) {
-  if (uptime <= 0 || uptime > kNever.value() / 2) return;
-  const Duration ahead = uptime - now_.value();
-  const Duration before =
-      std::exchange(uptimes_.try_emplace(voter, ahead).first->second, ahead);
-  const Duration gain = std::min(ahead - before, jump_);
+  const Duration gain = std::min(TakeUptimeGain(voter, uptime), jump_);
   if (gain <= Clocks::kJumpMin || 2 * gain < jump_) return;
   missed_ += gain;
   jump_ = 0;

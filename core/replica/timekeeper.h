@@ -67,6 +67,9 @@ class Timekeeper {
 
   void Tick(Time now, WallTime wall_now);
   void NotePeerClock(const PeerClock& report, bool has_log_clock);
+  // Before that, where peers do not lie. If both clocks of one have leapt, this machine was stopped
+  // with its own. It must not form a majority with the reports of peers that have crashed since.
+  void CheckForStop(const PeerClock& report);
   void SetVoters(NodeSet voters) { clocks_.SetMembers(voters); }
   // Another machine has this number now.
   void ForgetReport(NodeId voter) { reports_.erase(voter); }
@@ -108,6 +111,8 @@ class Timekeeper {
     return Timestamp(static_cast<uint64_t>(store_.time()) * kMillisecond);
   }
   void NoteMiddle();
+  // How much that monotonic clock has gained on the own one, since its last report.
+  Duration TakeUptimeGain(NodeId voter, Duration uptime);
   void NoteUptime(NodeId voter, Duration uptime);
   // For the entries of a log that has never had a time. 0 while reports are due.
   WallTime Beginning() const;

@@ -63,6 +63,27 @@ TEST(TimekeeperTest, TheVotersUptimesTellASuspensionFromAStep) {
   }
 }
 
+TEST(TimekeeperTest, AStoppedMachineFormsNoMajorityWithACrashedPeer) {
+  for (const Duration gain : {Duration{0}, 2 * kSecond, 25 * kSecond}) {
+    Store store;
+    Timekeeper time(3, store);
+    const WallTime wall(100 * kSecond);
+    const auto hear = [&](const PeerClock& report) {
+      time.CheckForStop(report);
+      time.NotePeerClock(report, /*has_log_clock=*/false);
+      time.FollowLog();
+    };
+    time.Tick(Time(1), wall);
+    for (const int peer : {1, 2})
+      hear({.peer = NodeId(peer), .wall_now = wall, .uptime = kSecond});
+    hear({.peer = NodeId(1),
+          .wall_now = wall + 25 * kSecond,
+          .uptime = kSecond + gain});
+    // Without a gain, only that peer's wall clock was set.
+    EXPECT_EQ(time.knows_time(), gain == 0);
+  }
+}
+
 TEST(TimekeeperTest, AWrongClockInABareQuorumLeavesTheTimeUnknown) {
   Store store;
   store.LetTimeGoOn(100'000, {});

@@ -36,15 +36,20 @@ void Clocks::Tell(Time now, WallTime wall_now) {
   if (jumped_at_ == kNever) {
     jumped_at_ = now;
   } else if (std::abs(own_ - before) > kJumpMin) {
-    jumped_at_ = counts_from_ = now;
-    told_.clear();
-    Order();
+    jumped_at_ = now;
+    DropReports();
   }
   if (now - kReportLife > counts_from_) counts_from_ = now - kReportLife;
   if (oldest_ >= counts_from_) return;
   std::erase_if(told_, [this](const auto& told) {
     return told.second.sent_after < counts_from_;
   });
+  Order();
+}
+
+void Clocks::DropReports() {
+  counts_from_ = now_;
+  told_.clear();
   Order();
 }
 

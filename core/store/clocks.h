@@ -49,6 +49,8 @@ class Clocks {
   // That of a peer. What no clock shows is not followed (hybrid_clock.h). See PeerClock for
   // `sent_after`. Returns whether the report is recent enough.
   bool Hear(NodeId peer, WallTime wall_now, Time sent_after = kNever);
+  // No report counts that was sent before now.
+  void DropReports();
   // When the two clocks have last jumped, or were first read.
   Time jumped_at() const { return jumped_at_; }
   // How far that clock is ahead of the own one, if it has a report that counts.

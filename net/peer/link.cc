@@ -397,12 +397,14 @@ std::optional<Link::Failure> Link::HandleTimer() {
   if (frame_began_ != kNever && now - frame_began_ >= options_.frame_timeout) {
     return timed_out("timed out waiting for the rest of a frame");
   }
-  // Where its queue was full, the other side has left the answer out.
-  const bool may_ping =
-      ping_sent_ == kNever || now - ping_sent_ >= options_.frame_timeout;
-  if (may_ping && HasRoom(1, /*is_bulk=*/false)) {
-    ping_sent_ = EventLoop::ReadClock();
-    outbox_.Add(Ping{++ping_nonce_, owner_->OwnVitals()});
+  if (HasRoom(1, /*is_bulk=*/false)) {
+    // An unanswered ping is repeated, so that a peer which was stopped reads the time before any
+    // later message. Where its queue was full, it has left the answer out.
+    if (ping_sent_ == kNever || now - ping_sent_ >= options_.frame_timeout) {
+      ping_sent_ = EventLoop::ReadClock();
+      ++ping_nonce_;
+    }
+    outbox_.Add(Ping{ping_nonce_, owner_->OwnVitals()});
   }
   SetTimer(now + options_.ping_interval);
   return std::nullopt;

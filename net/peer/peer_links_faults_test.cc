@@ -247,7 +247,7 @@ TEST_F(PeerLinksTest, AfterAPingWithoutAnAnswerComesAnother) {
   MakeNodes(2);
   PeerLinksOptions options = OptionsFor(0);
   options.ping_interval = 5 * kMillisecond;
-  options.frame_timeout = 50 * kMillisecond;
+  options.frame_timeout = 1'000 * kSecond;
   Start(0, std::move(options));
   const UniqueFd peer = Connect(0);
   Write(peer, HandshakeOf(1, 2));
