@@ -237,6 +237,7 @@ void Election::HandlePreVoted(NodeId from, const PreVoted& answer,
   const Duration took =
       node_.now - Time(static_cast<int64_t>(
                       std::min<uint64_t>(answer.asked_at, INT64_MAX)));
+  if (took > round_trip_) slowest_ = from;
   round_trip_ = std::clamp(took, round_trip_, node_.config.resend_interval_max);
   if (node_.members().IsMajority(votes_)) StartCampaign(effects);
 }
@@ -275,6 +276,7 @@ void Election::StartCampaign(Effects& effects) {
   soft_.role = Role::kCandidate;
   soft_.leader.reset();
   votes_ = NodeSet();
+  campaign_began_ = node_.now;
   timer_.StartCampaign(round_trip_);
   hard_.VoteForSelfInNextTerm(effects);
   log_.NoteNewTerm();
@@ -291,6 +293,12 @@ void Election::RequestVotes(Effects& effects) const {
       {node_.others(), Tell(request, node_.Instance(Seq(node_.term())))});
 }
 
+// A late answer to the pre-vote may have measured a pause or a partition, and not the distance.
+void Election::NoteAnswer(NodeId from) {
+  if (soft_.role == Role::kCandidate && from == slowest_)
+    timer_.ShortenCampaign(node_.now - campaign_began_);
+}
+
 bool Election::HandleVoted(NodeId from, const Voted& answer) {
   if (soft_.role != Role::kCandidate || answer.term != node_.term()) {
     return false;
@@ -299,6 +307,7 @@ bool Election::HandleVoted(NodeId from, const Voted& answer) {
   if (answer.disk != 0 && answer.disk < log_.entries().SessionOf(from).disk) {
     return false;
   }
+  NoteAnswer(from);
   votes_.Insert(from);
   replication_.SetCounted(from, true);  // The first heartbeat reports this.
   return MaybeWin();

@@ -90,6 +90,8 @@ class Election {
   void HandleCampaign(NodeId from, const Campaign& request, Effects& effects);
   void HandlePreVoted(NodeId from, const PreVoted& answer, Effects& effects);
   bool HandleVoted(NodeId from, const Voted& answer);
+  // The peer has granted or denied its vote.
+  void NoteAnswer(NodeId from);
   bool MaybeWin();
 
   // The leader, before each heartbeat. Returns false if it has stepped down.
@@ -99,7 +101,8 @@ class Election {
 
   void Fields(auto& archive) {
     archive(heard_at_, served_at_, is_leader_full_, is_leader_ineffective_,
-            votes_, round_trip_, transfer_term_, won_at_);
+            votes_, round_trip_, slowest_, campaign_began_, transfer_term_,
+            won_at_);
   }
 
  private:
@@ -134,7 +137,9 @@ class Election {
   bool is_leader_ineffective_ = false;
   NodeSet votes_;
   Time won_at_;
-  Duration round_trip_ = 0;
+  Duration round_trip_ = 0;  // Of the pre-vote, to `slowest_`.
+  NodeId slowest_;
+  Time campaign_began_;
   Term transfer_term_ =
       0;  // The leader has asked this node to campaign for it.
 };

@@ -42,6 +42,21 @@ TEST_F(ElectionTest, TheOwnVoteCountsOnceItIsDurable) {
   EXPECT_TRUE(election_.MaybeWin());
 }
 
+TEST_F(ElectionTest, AnAnswerThatAPauseHasDelayedDoesNotProlongALostElection) {
+  for (const Duration pause : {kSecond, 5 * kSecond, 60 * kSecond}) {
+    election_.HandleTimeout(effects_);
+    const auto asked_at = static_cast<uint64_t>(node_.now.value());
+    node_.now = node_.now + pause;
+    election_.HandlePreVoted(
+        NodeId(1), {.term = node_.term() + 1, .asked_at = asked_at}, effects_);
+    Sync();
+    election_.NoteAnswer(NodeId(2));
+    EXPECT_GT(timer_.deadline() - node_.now, 2 * kSecond);
+    election_.NoteAnswer(NodeId(1));
+    EXPECT_LE(timer_.deadline() - node_.now, 2 * timer_.ElectionTimeout());
+  }
+}
+
 TEST_F(ElectionTest, ARevokedDiskCampaignsByNoPath) {
   election_.HandleTimeout(effects_);
   node_.hard.Revoke(effects_);

@@ -54,6 +54,13 @@ void ElectionTimer::StartCampaign(Duration round_trip) {
                         : campaign_timeout_);
 }
 
+void ElectionTimer::ShortenCampaign(Duration round_trip) {
+  const Duration timeout = ElectionTimeout(kRoundTripsPerCampaign * round_trip);
+  if (timeout >= campaign_timeout_) return;
+  campaign_timeout_ = timeout;
+  deadline_ = std::min(deadline_, RandomDeadline(timeout));
+}
+
 void ElectionTimer::BackOffTo(Duration timeout) {
   while (ElectionTimeout() < timeout && failures_ < kFailuresMax) ++failures_;
 }

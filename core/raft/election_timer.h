@@ -43,6 +43,8 @@ class ElectionTimer {
   void UseHurriedAttempt();
   // `round_trip` is what the pre-vote has taken.
   void StartCampaign(Duration round_trip);
+  // The vote has taken this long.
+  void ShortenCampaign(Duration round_trip);
   void NotePause(Time now) { deadline_ = node_.AfterPause(deadline_, now); }
 
   void NoteFailure() { failures_ = std::min(failures_ + 1, kFailuresMax); }

@@ -304,6 +304,7 @@ void Engine::HandleDenied(NodeId from, const Denied& denied, Effects& effects) {
     proposer_.RequestReadmission(effects);
   }
   election_.NoteTerm(denied.term, effects);
+  election_.NoteAnswer(from);
 }
 
 void Engine::HandlePersisted(Token token, Effects& effects) {
