@@ -128,9 +128,7 @@ class Server final : public HttpServer, private FdHandler {
   size_t Unread(HttpId id) const override;
   size_t UnsentBytes() const override;
   size_t ResetStalled(size_t bytes, Duration timeout) override;
-  void CloseStalled(DescriptorUse use, size_t count, Duration timeout,
-                    Duration grace) override;
-  bool AreMostStalled(Duration grace) const override;
+  void CloseStalled(DescriptorUse use, size_t count, Duration timeout) override;
   size_t AwaitedDescriptors() const override {
     return door_->AwaitedDescriptors();
   }
@@ -174,9 +172,6 @@ class Server final : public HttpServer, private FdHandler {
   void Resume(Exchange& exchange);
   // For how long its client has left a stream or a large answer unread, if it has.
   std::optional<Duration> StallOf(const Exchange& exchange) const;
-  // Whether that `stall` exceeds, by `grace`, the time for which its client had been reading.
-  bool ExceedsGrace(const Exchange& exchange, Duration stall,
-                    Duration grace) const;
   void Close(Exchange& exchange);
 
   EventLoop& loop_;
@@ -596,12 +591,6 @@ std::optional<Duration> Server::StallOf(const Exchange& exchange) const {
   return std::min(idle, loop_.now() - since);
 }
 
-bool Server::ExceedsGrace(const Exchange& exchange, Duration stall,
-                          Duration grace) const {
-  const Duration read_for = loop_.now() - exchange.response_began_at - stall;
-  return stall >= grace + read_for;
-}
-
 void Server::Close(Exchange& exchange) {
   if (exchange.stream != nullptr) {
     Abort(exchange.id);
@@ -630,15 +619,13 @@ size_t Server::ResetStalled(size_t bytes, Duration timeout) {
   return bytes;
 }
 
-void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
-                          Duration grace) {
+void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout) {
   if (count == 0) return;
   std::multimap<Duration, Exchange*, std::greater<>> stalled;
   for (const auto& [id, exchange] : exchanges_) {
     if (exchange->is_long != (use == DescriptorUse::kLongHttp)) continue;
     const std::optional<Duration> stall = StallOf(*exchange);
-    if (!stall.has_value()) continue;
-    if (*stall >= timeout || ExceedsGrace(*exchange, *stall, grace))
+    if (stall.has_value() && *stall >= timeout)
       stalled.emplace(*stall, exchange.get());
   }
   for (const auto& [time, exchange] : stalled) {
@@ -650,18 +637,6 @@ void Server::CloseStalled(DescriptorUse use, size_t count, Duration timeout,
         std::min(count, clients_.at(exchange->connection).descriptors->count());
     Close(*exchange);
   }
-}
-
-bool Server::AreMostStalled(Duration grace) const {
-  int64_t majority = 0;
-  for (const auto& [id, exchange] : exchanges_) {
-    if (exchange->is_long || !exchange->closes) continue;
-    const std::optional<Duration> stall = StallOf(*exchange);
-    const bool is_stalled =
-        stall.has_value() && ExceedsGrace(*exchange, *stall, grace);
-    majority += is_stalled ? 1 : -1;
-  }
-  return majority > 0;
 }
 
 bool Server::IsIdle() const {

@@ -164,12 +164,9 @@ class HttpServer : public HttpReplies {
   // up to `bytes`. Returns what is still missing.
   virtual size_t ResetStalled(size_t bytes, Duration timeout) = 0;
   // Frees `count` descriptors of kShortHttp or kLongHttp, or as many as such answers hold. The
-  // client that has stalled for longest loses its answer first. A client may stall for `grace`
-  // plus the time for which it has been reading, up to `timeout`.
-  virtual void CloseStalled(DescriptorUse use, size_t count, Duration timeout,
-                            Duration grace) = 0;
-  // Whether most requests that came while the port was crowded have used up that `grace`.
-  virtual bool AreMostStalled(Duration grace) const = 0;
+  // client that has stalled for longest loses its answer first, and none before `timeout`.
+  virtual void CloseStalled(DescriptorUse use, size_t count,
+                            Duration timeout) = 0;
   // The descriptors that the connections in the accept queue lack.
   virtual size_t AwaitedDescriptors() const = 0;
 

@@ -247,15 +247,14 @@ TEST_P(HttpServerTest, OnlyAStalledStreamLosesItsMemoryOrItsDescriptors) {
     server_->Say(posts_[0].first, std::string(512 * kLongBacklogBytes, 'x'));
     Hear(paused, "xxx");
     server_->ResetStalled(SIZE_MAX, kPatience);
-    server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, kPatience,
-                          kPatience);
-    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/2, 0, 0);
+    server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, kPatience);
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/2, 0);
     server_->Flush();
     EXPECT_GT(server_->UnsentBytes(), 0u);
     if (lacks_memory) {
       server_->ResetStalled(SIZE_MAX, 0);
     } else {
-      server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, 0, 0);
+      server_->CloseStalled(DescriptorUse::kLongHttp, /*count=*/2, 0);
     }
     ASSERT_TRUE(Turn([&] { return server_->UnsentBytes() == 0; }));
     EXPECT_THAT(ended_, ::testing::ElementsAre(posts_[0].first));
@@ -459,7 +458,7 @@ TEST_P(HttpServerTest, TheLongestStallLosesItsDescriptorsFirstAndAtOnce) {
     };
     read_first();
     read_first();
-    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, 0, 0);
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, 0);
     ASSERT_TRUE(Turn([&] { return !ended_.empty(); }));
     read_first();
     EXPECT_THAT(ended_, ::testing::ElementsAre(posts_[1].first));
@@ -470,68 +469,11 @@ TEST_P(HttpServerTest, TheLongestStallLosesItsDescriptorsFirstAndAtOnce) {
   }
 }
 
-TEST_P(HttpServerTest, AStalledClientGetsOnlyTheGraceWheneverItCame) {
-  std::vector<std::unique_ptr<Stream>> clients;
-  ASSERT_NO_FATAL_FAILURE(FillPort(clients));
-  const std::string large(32 * 1024 * 1024, 'x');
-  server_->Say(posts_.front().first, large);
-  server_->Say(posts_.back().first, large);
-  for (size_t read = 0; read < large.size() / 8;)
-    read += Hear(clients.back(), "x").size();
-  ASSERT_TRUE(Turn([&] {
-    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/10,
-                          2 * kPatience, /*grace=*/0);
-    return ended_.size() >= 2;
-  }));
-  EXPECT_THAT(ended_, ::testing::UnorderedElementsAre(posts_.front().first,
-                                                      posts_.back().first));
-}
-
-TEST_P(HttpServerTest, AClientMayPauseForAsLongAsItHasBeenReading) {
-  std::vector<std::unique_ptr<Stream>> clients;
-  ASSERT_NO_FATAL_FAILURE(FillPort(clients));
-  for (size_t i = 0; i + 1 < posts_.size(); ++i)
-    server_->Answer(posts_[i].first, {.body = "done"});
-  ASSERT_TRUE(Turn([&] { return ended_.size() + 1 == posts_.size(); }));
-  constexpr int kBufferBytes = 128 * 1024;
-  constexpr size_t kBurstBytes = 8 * size_t{kBufferBytes};
-  ASSERT_EQ(setsockopt(clients.back()->socket().get(), SOL_SOCKET, SO_RCVBUF,
-                       &kBufferBytes, sizeof(kBufferBytes)),
-            0);
-  server_->Say(posts_.back().first, std::string(32 * kBurstBytes, 'x'));
-  const Time began = EventLoop::ReadClock();
-  // It reads in bursts, until one of them took less time than all before.
-  for (bool is_checked = false; !is_checked;) {
-    const Time burst_began = EventLoop::ReadClock();
-    server_->Say(posts_.back().first, std::string(kBurstBytes, 'x'));
-    for (size_t read = 0; read < kBurstBytes;)
-      read += Hear(clients.back(), "x").size();
-    const bool seems_stalled = server_->AreMostStalled(0);
-    is_checked =
-        2 * (EventLoop::ReadClock() - burst_began) + 10 * kMillisecond <
-        burst_began - began;
-    EXPECT_FALSE(is_checked && seems_stalled);
-  }
-  EXPECT_TRUE(Turn([&] { return server_->AreMostStalled(0); }));
-}
-
 TEST_P(HttpServerTest, ACrowdedPortClosesTheConnectionAfterAStreamToo) {
   std::vector<std::unique_ptr<Stream>> clients;
   ASSERT_NO_FATAL_FAILURE(FillPort(clients));
   server_->Say(posts_.back().first, "part");
   EXPECT_THAT(Hear(clients.back(), "part"), HasSubstr("Connection: close"));
-}
-
-TEST_P(HttpServerTest, OnlyLateClientsCountTowardsMostBeingStalled) {
-  std::vector<std::unique_ptr<Stream>> clients;
-  ASSERT_NO_FATAL_FAILURE(FillPort(clients));
-  const std::string large(8 * 1024 * 1024, 'x');
-  server_->Say(posts_.front().first, large);
-  EXPECT_FALSE(server_->AreMostStalled(0));
-  for (size_t i = posts_.size() * 2 / 3; i < posts_.size(); ++i)
-    server_->Say(posts_[i].first, large);
-  EXPECT_TRUE(Turn([&] { return server_->AreMostStalled(0); }));
-  EXPECT_FALSE(server_->AreMostStalled(kPatience));
 }
 
 TEST_P(HttpServerTest, AResponseThatTheSocketHoldsEndsWithoutAReader) {
@@ -555,15 +497,14 @@ TEST_P(HttpServerTest, AReaderIsNotStalledWhileItDrainsTheSocket) {
     Turn([&] { return loop_->now() > overdue; });
     // This is too little to make the server's socket writable.
     for (size_t read = 0; read < 512 * 1024;) read += Hear(client, "x").size();
-    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, kTimeout,
-                          kTimeout);
+    server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1, kTimeout);
     for (size_t read = 0; read < large.size() / 4;) {
       read += Hear(client, "x").size();
       ASSERT_TRUE(ended_.empty()) << is_stream;
     }
     EXPECT_TRUE(Turn([&] {
       server_->CloseStalled(DescriptorUse::kShortHttp, /*count=*/1,
-                            kTimeout / 10, kTimeout / 10);
+                            kTimeout / 10);
       return ended_.size() == 1;
     }));
   }

@@ -38,12 +38,6 @@ namespace {
 constexpr Duration kAwaitInterval = 20 * kMillisecond;
 constexpr Duration kAwaitMax = 5 * kSecond;
 
-// While HTTP/1 ranges hold even the reserve of descriptors, health checks wait in the accept queue,
-// where they cannot overtake. So a client that has not been reading gets a shorter timeout. It
-// halves while most new clients are stalled, or they could arrive faster than they are closed.
-constexpr Duration kStallGraceMax = 2 * kSecond;
-constexpr Duration kStallGraceMin = kStallGraceMax / 8;
-
 // Responses that would otherwise fail may take half of the memory that a node leaves beside
 // memory_max (node/config/memory_limit.h).
 constexpr uint64_t kBufferedPercent = 150;
@@ -156,23 +150,15 @@ void HttpPort::Reclaim() {
       filled_since_ <= loop_.now() - kStallTime ? 0 : kStallTime;
   if (const size_t bytes = BytesToReclaim(); bytes > 0)
     http2.ResetStalled(http_->ResetStalled(bytes, patience), patience);
-  const bool blocks_accepts = !descriptors_.Admits(DescriptorUse::kShortHttp,
-                                                   http_->AwaitedDescriptors());
-  const bool are_most_stalled =
-      blocks_accepts && http_->AreMostStalled(stall_grace_ / 2);
-  http_->CloseStalled(DescriptorUse::kShortHttp,
-                      descriptors_.TakeDemandFor(DescriptorUse::kShortHttp),
-                      kStallTime, blocks_accepts ? stall_grace_ : kStallTime);
-  if (are_most_stalled) stall_grace_ /= 2;
-  if (!blocks_accepts) stall_grace_ *= 2;
-  stall_grace_ = std::clamp(stall_grace_, kStallGraceMin, kStallGraceMax);
-  http_->CloseStalled(DescriptorUse::kLongHttp,
-                      descriptors_.TakeDemandFor(DescriptorUse::kLongHttp),
-                      kStallTime, kStallTime);
+  // A refusal counts as demand.
+  (void)descriptors_.Admits(DescriptorUse::kShortHttp,
+                            http_->AwaitedDescriptors());
+  for (const DescriptorUse use :
+       {DescriptorUse::kShortHttp, DescriptorUse::kLongHttp})
+    http_->CloseStalled(use, descriptors_.TakeDemandFor(use), kStallTime);
   http2.CloseStalled(descriptors_.TakeDemandFor(DescriptorUse::kHttp2),
                      kStallTime);
-  reclaim_timer_ =
-      loop_.AddTimer(loop_.now() + stall_grace_ / 2, [this] { Reclaim(); });
+  reclaim_timer_ = loop_.AddTimer(loop_.now() + kSecond, [this] { Reclaim(); });
 }
 
 bool HttpPort::DoResponsesFillMemory() const {

@@ -10,7 +10,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/service/stall.h"
 #include "core/types.h"
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"
@@ -103,7 +102,7 @@ class HttpPort {
   EtcdApi::Options EtcdOptions(bool is_on_loopback);
   HttpAnswer AnswerPage(const HttpRequest& request);
   void TakeHttp2(Http2Connection connection);
-  // At least once a second, takes from stalled clients the memory or descriptors that others lack.
+  // Once a second, takes from stalled clients the memory or descriptors that others lack.
   void Reclaim();
   size_t UnsentBytes() const {
     return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes();
@@ -135,7 +134,6 @@ class HttpPort {
   DescriptorBudget& descriptors_;
   int listener_ = -1;  // Owned by http_.
   TimerId reclaim_timer_;
-  Duration stall_grace_ = service::kStallTime;  // Reclaim adapts it.
   Time filled_since_ = kNever;
   std::unique_ptr<EtcdApi> etcd_;
   std::unique_ptr<EtcdGateway> etcd_json_;
