@@ -117,9 +117,12 @@ Duration LeaderMonitor::TimeoutWith(Duration sync) const {
   // Where disks are slow, a view change only adds to the delay. But a node whose
   // own disk hangs must still help to depose a faulty leader.
   const Duration syncs = std::min(kSyncsAllowed * sync, kSlowDiskMax * least);
-  const Duration entries =
-      std::min(kEntriesAllowed * pace_.EntryTime(), kLargeEntriesMax * least);
-  return std::max({Timeout(), syncs, entries});
+  return std::max({Timeout(), syncs, LargeEntriesTimeout()});
+}
+
+Duration LeaderMonitor::LargeEntriesTimeout() const {
+  return std::min(kEntriesAllowed * pace_.EntryTime(),
+                  kLargeEntriesMax * node_.config.raft.election_timeout);
 }
 
 Time LeaderMonitor::NextDeadline() const {

@@ -88,6 +88,8 @@ class LeaderMonitor {
   Duration Timeout() const;
   // The same, or more while the local disk is slow or entries are large.
   Duration ExtendedTimeout() const { return TimeoutWith(pace_.sync()); }
+  // What the largest recent entry extends it to.
+  Duration LargeEntriesTimeout() const;
   // A round trip and an fsync, measured so that `leader` cannot inflate them.
   Duration UsualLatency(NodeId leader) const;
   // Since when the oldest own or forwarded proposal is pending, or kNever.

@@ -41,7 +41,9 @@ Duration BroadcastDelay(const NodeState& node, const LeaderMonitor& monitor) {
       monitor.Timeout() * (monitor.SuspectsByTimeout() ? 2 : 1);
   return SeemsCongested(node)
              ? std::max(timeout, monitor.ExtendedTimeout()) / 2
-             : std::min(timeout / 2, 2 * node.config.raft.election_timeout);
+             : std::max(
+                   std::min(timeout / 2, 2 * node.config.raft.election_timeout),
+                   monitor.LargeEntriesTimeout() / 2);
 }
 
 // Keeps the proposals from effects.send[first] on off the links that still carry earlier data.
@@ -125,7 +127,7 @@ InstanceId Proposer::Propose(const Payload& batch, Effects& effects) {
   bytes += Sign(seq, bytes);
   Entry proposal = OwnEntry(seq, Payload(std::move(bytes)));
   const InstanceId id = proposal.instance;
-  queue_.Push(proposal.payload, node_.now, node_.RetryInterval());
+  queue_.Push(proposal.payload, node_.now, FirstRetryAfter());
   if (!node_.IsLeading())
     monitor_.pace().NoteSent(node_.now, id, proposal.life);
   Submit(std::move(proposal), monitor_.IsLeaderSlow(), effects);
@@ -252,20 +254,14 @@ void Proposer::AdvanceHeld(Effects& effects) {
         held_.NextOf(origin, node_.log.AppliedSession(origin));
     if (!next.has_value()) continue;
     monitor_.Watch(*next);
-    if (IsOrdered(*next) ||
-        node_.now >= ForwardAt(monitor_.forwarded().at(origin)))
-      Forward(origin, effects);
+    Forward(origin, effects);
   }
 }
 
-// The origin's own copy is probably on its way to the leader, which still gets half a timeout.
+// A new leader must get it again.
 Time Proposer::ForwardAt(const LeaderMonitor::Forwarded& watched) const {
   const Time since = std::max(watched.since, monitor_.installed_at());
-  if (watched.sent_at >= since) return kNever;
-  if (node_.IsLeading() || !node_.HasProtocol2() || !SeemsCongested(node_))
-    return since;
-  return since + BroadcastDelay(node_, monitor_) -
-         node_.config.raft.election_timeout / 2;
+  return watched.sent_at >= since ? kNever : since;
 }
 
 void Proposer::Forward(NodeId origin, Effects& effects) {
@@ -335,6 +331,11 @@ Time Proposer::NextDeadline() const {
   for (const auto& [origin, each] : monitor_.forwarded())
     next = std::min(next, ForwardAt(each));
   return next;
+}
+
+// Behind large entries, a proposal that has not come back yet is merely queued.
+Duration Proposer::FirstRetryAfter() const {
+  return std::max(node_.RetryInterval(), 2 * monitor_.pace().EntryTime());
 }
 
 Time Proposer::RetryAt() const {
@@ -419,16 +420,14 @@ void Proposer::Retry(bool broadcast, Effects& effects) {
   } else {
     Submit(OwnEntry(Seq(0), Opening()), broadcast, effects);
   }
-  for (const auto& [origin, each] : monitor_.forwarded()) {
-    const Time first = ForwardAt(each);
-    if (first == kNever || node_.now >= first) Forward(origin, effects);
-  }
+  for (const auto& [origin, each] : monitor_.forwarded())
+    Forward(origin, effects);
 }
 
 void Proposer::NoteApplied(const Entry* entry) {
   const Session& applied = node_.log.AppliedSession(node_.self());
   if (queue_.is_open() && queue_.Complete(applied.seq)) {
-    queue_.RestartTimer(node_.now, node_.RetryInterval());
+    queue_.RestartTimer(node_.now, FirstRetryAfter());
   }
   while (!renewals_.empty() && renewals_.front().first <= applied.seq)
     renewals_.pop_front();

@@ -6,8 +6,8 @@
 // timer, so the leader orders the proposal or is deposed. This cannot frame a
 // correct leader: only a signed proposal that is next in its session is watched.
 //
-// Broadcasts and forwards multiply the traffic. So while the timeout is backed off and the cluster
-// seems congested, each of them waits for about half of that timeout.
+// Broadcasts multiply the traffic. So they wait for half of the longer timeout that large entries
+// get, and for half of a backed-off timeout while the cluster seems congested.
 //
 // A node that finds the leader slow (pace.h) broadcasts at once, so that nodes
 // without clients can measure the leader too.
@@ -82,6 +82,7 @@ class Proposer {
   Entry OwnEntry(Seq seq, Payload payload) const;
   std::string Sign(Seq seq, absl::string_view body) const;
   Time BroadcastAt() const;
+  Duration FirstRetryAfter() const;
   Time RetryAt() const;
   Time ForwardAt(const LeaderMonitor::Forwarded& watched) const;
   void Forward(NodeId origin, Effects& effects);

@@ -183,6 +183,16 @@ TEST_F(CongestionTest, ABroadcastIsNotRepeatedWithinATimeout) {
   EXPECT_EQ(ReceiversAfter(1), node_.others());
 }
 
+TEST_F(CongestionTest,
+       BehindLargeEntriesAProposalIsNotRepeatedBeforeItsBroadcast) {
+  const Entry large{
+      0, 1, {Epoch(1), NodeId(3), Seq(1)}, Payload(std::string(700'000, 'v'))};
+  monitor_.pace().NoteApplied(node_.now, large, /*usual=*/0, timeout_);
+  Propose();
+  EXPECT_EQ(ReceiversAfter(2 * timeout_ - 1), NodeSet());
+  EXPECT_EQ(ReceiversAfter(1), node_.others());
+}
+
 class QueueTest : public CongestionTest {
  protected:
   // Proposes a write, ahead of which another node's entries commit at that rate for so long.
@@ -241,18 +251,6 @@ TEST_F(CongestionTest,
   EXPECT_EQ(ReceiversAfter(8 * timeout_ - 1), NodeSet());
   EXPECT_EQ(ReceiversAfter(1), node_.others());
   EXPECT_EQ(effects_.send.back().to, NodeSet::Of(node_.leader()));
-}
-
-TEST_F(CongestionTest, ADelayedForwardLeavesTheLeaderHalfATimeout) {
-  monitor_.BackOff();
-  node_.peers.NoteTransit({.peer = node_.leader(), .from_peer = true});
-  held_.Add({0, 1, {Epoch(1), NodeId(3), Seq(1)}, Opening(1).payload});
-  proposer_.AdvanceHeld(effects_);
-  monitor_.UpdateTimer();
-  EXPECT_TRUE(TakeSent<sequence::Propose>().empty());
-  EXPECT_EQ(ReceiversAfter(proposer_.NextDeadline() - node_.now),
-            NodeSet::Of(node_.leader()));
-  EXPECT_GE(monitor_.NextDeadline(), node_.now + monitor_.Timeout() / 2);
 }
 
 TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
