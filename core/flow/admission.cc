@@ -19,16 +19,13 @@ constexpr size_t kWriteOverheadBytes = 64;
 constexpr size_t kUrgentWindowBytes = 256 * 1024;
 // A connection with less than this waiting may use the reserve of a full queue.
 constexpr size_t kModestBytes = 64 * 1024;
+constexpr int kPartsPerWindow = 4;
+// In a smaller batch the votes would take much of the links.
+constexpr size_t kPartBytesMin = 16 * 1024;
 constexpr Duration kRatePeriod = 500 * kMillisecond;
 constexpr Duration kOverloadShownFor = 5 * kSecond;
 // A write that has timed out may never be applied here, so it keeps its room only this long.
 constexpr int kTimeoutsUntilLost = 8;
-
-Duration TargetLatency(const Config& config) {
-  // In mode ordered, a node broadcasts a write that has taken half a timeout. In any mode a longer
-  // queue overflows the network's buffers, and heartbeats then wait for TCP's retransmissions.
-  return config.raft.election_timeout / 5;
-}
 
 absl::Status GivenUp() {
   return absl::ResourceExhaustedError(
@@ -42,7 +39,7 @@ Admission::Admission(const Config& config, size_t queued_bytes_max)
       request_timeout_(config.request_timeout),
       queued_bytes_max_(queued_bytes_max),
       // The replica would refuse more.
-      window_(TargetLatency(config), config.request_timeout,
+      window_(config.raft.election_timeout, config.request_timeout,
               config.waiting_bytes_max / 2) {}
 
 bool Admission::HasRoom(const Lane& lane, size_t bytes) const {
@@ -52,6 +49,12 @@ bool Admission::HasRoom(const Lane& lane, size_t bytes) const {
   const size_t used = lane.bytes_in_flight + (is_urgent ? 0 : timed_out_bytes_);
   // A write may be larger than the window.
   return used + bytes <= window || used <= window / 2;
+}
+
+Time Admission::AdmitsAt(const Lane& lane) const {
+  if (lane.queue.empty() || !HasRoom(lane, lane.queue.Next().bytes))
+    return kNever;
+  return &lane == &ordinary_ ? next_part_at_ : Time(0);
 }
 
 bool Admission::HasMemory(const Lane& lane, const WaitingWrite& write) const {
@@ -108,6 +111,9 @@ void Admission::Add(Request write, const Sender& sender, Time now) {
   write.came = now;
   const size_t bytes = BytesWritten(write.command) + kWriteOverheadBytes;
   Lane& lane = sender.is_urgent ? urgent_ : ordinary_;
+  if (ordinary_.bytes_in_flight == 0 && timed_out_bytes_ == 0 &&
+      ordinary_.queue.empty())
+    window_.NoteSilence(now);
   if (lane.queue.empty() && HasRoom(lane, bytes))
     return Admit(lane, std::move(write), bytes);
   WaitingWrite waiting{std::move(write), sender.connection, bytes,
@@ -235,13 +241,14 @@ void Admission::NoteApplied(const Delivery& delivery) {
 
 void Admission::EndRound(const ReplicaState& replica, Time now) {
   timed_->round.members = replica.members;
-  timed_->round.sync_time = replica.sync_time;
   latency_ = timed_->round.latency;
   window_.NoteRound(timed_->round, now);
   timed_.reset();
   if (!backlog_.has_value()) backlog_ = Backlog{.period_start = now};
   const Duration period = now - backlog_->period_start;
-  if (period < kRatePeriod) return;
+  // While the window still grows freely, its rate says nothing about the capacity.
+  if (period < kRatePeriod || latency_ < window_.allowed_latency() / 4 * 3)
+    return;
   const double rate =
       static_cast<double>(backlog_->period_bytes) / static_cast<double>(period);
   backlog_ = Backlog{.period_start = now, .rates = {rate, backlog_->rates[0]}};
@@ -259,7 +266,7 @@ void Admission::Serve(Lane& lane, Time now) {
       Shed(lane, queue.Remove(write.id()), now);
     }
   }
-  while (CanAdmit(lane)) {
+  while (AdmitsAt(lane) <= now) {
     if (&lane == &ordinary_ && IsAboutToBeAbandoned(queue.Next())) {
       queue.Defer();
       continue;
@@ -268,11 +275,23 @@ void Admission::Serve(Lane& lane, Time now) {
     // The timeout at the replica is what remains. 0 would stand for the default.
     write.request.timeout = std::max<Duration>(DeadlineOf(write) - now, 1);
     Admit(lane, std::move(write.request), write.bytes);
+    if (&lane == &ordinary_) Pace(write.bytes, now);
   }
+}
+
+// A window that travels as one batch occupies one link or disk at a time, and leaves the others idle.
+void Admission::Pace(size_t bytes, Time now) {
+  part_bytes_ += bytes;
+  if (part_bytes_ < std::max(window_.bytes() / kPartsPerWindow, kPartBytesMin))
+    return;
+  part_bytes_ = 0;
+  next_part_at_ = now + std::min(latency_, window_.allowed_latency()) /
+                            (2 * kPartsPerWindow);
 }
 
 std::vector<Request> Admission::TakeAdmitted(Time now,
                                              const ReplicaState& replica) {
+  window_.SetBaseline(replica.baseline);
   // The round ends only here, so that it includes the rest of the timed write's batch.
   if (timed_.has_value() && timed_->is_answered) EndRound(replica, now);
   // Otherwise each write would get only what the queue has left of its timeout, and miss that too.
@@ -292,10 +311,9 @@ std::vector<Request> Admission::TakeAdmitted(Time now,
 }
 
 Time Admission::NextDeadline() const {
-  if (!admitted_.empty() || !refused_.empty() || CanAdmit(urgent_) ||
-      CanAdmit(ordinary_))
-    return Time(0);
-  return std::min({urgent_.queue.NextExpiry(), ordinary_.queue.NextExpiry(),
+  if (!admitted_.empty() || !refused_.empty()) return Time(0);
+  return std::min({AdmitsAt(urgent_), AdmitsAt(ordinary_),
+                   urgent_.queue.NextExpiry(), ordinary_.queue.NextExpiry(),
                    timed_out_bytes_ > 0 ? timed_out_until_ : kNever});
 }
 

@@ -60,7 +60,7 @@ class Admission {
   struct ReplicaState {
     bool has_writes = false;  // MemoryUse::waiting_writes is not 0.
     int members = 1;
-    Duration sync_time = 0;  // See CongestionWindow::Round.
+    Duration baseline = 0;  // Baseline::Latency.
   };
   // To be called in each event-loop iteration, and by NextDeadline.
   std::vector<Request> TakeAdmitted(Time now, const ReplicaState& replica);
@@ -103,9 +103,8 @@ class Admission {
   };
 
   bool HasRoom(const Lane& lane, size_t bytes) const;
-  bool CanAdmit(const Lane& lane) const {
-    return !lane.queue.empty() && HasRoom(lane, lane.queue.Next().bytes);
-  }
+  // When its next write may go, unless room is made before.
+  Time AdmitsAt(const Lane& lane) const;
   bool HasMemory(const Lane& lane, const WaitingWrite& write) const;
   bool WouldMissDeadline(const WaitingWrite& write) const;
   Duration TimeoutOf(const WaitingWrite& write) const {
@@ -122,6 +121,7 @@ class Admission {
   void Refuse(const WaitingWrite& write, const absl::Status& why);
   void Shed(Lane& lane, const WaitingWrite& write, Time now);
   void Serve(Lane& lane, Time now);
+  void Pace(size_t bytes, Time now);
   void EndRound(const ReplicaState& replica, Time now);
 
   const NodeId self_;
@@ -139,6 +139,9 @@ class Admission {
   bool has_committed_late_ = false;
   std::optional<TimedWrite> timed_;
   Duration latency_ = 0;  // Of the last round.
+  // Waiting writes are admitted in parts of the window.
+  size_t part_bytes_ = 0;
+  Time next_part_at_;
   Time progress_at_;
   std::optional<Backlog> backlog_;
   // The arrival of the last write that was abandoned shortly before its turn.

@@ -84,12 +84,18 @@ class AdmissionTest : public ::testing::Test {
         for (int64_t n = ms * rate / 1000; n < (ms + 1) * rate / 1000; ++n)
           Send(i);
       }
-      for (Admission& node : nodes_) Poll(node);
+      for (int node = 0; node < kNodes; ++node)
+        Poll(nodes_[node], DelayAt(node));
     }
   }
 
-  void Poll(Admission& node) {
-    for (Request& write : node.TakeAdmitted(now_, {!flying_.empty(), kNodes})) {
+  Duration DelayAt(int node) const {
+    return delay_ + (node == 0 ? detour_ : 0);
+  }
+
+  void Poll(Admission& node, Duration delay) {
+    for (Request& write :
+         node.TakeAdmitted(now_, {!flying_.empty(), kNodes, delay})) {
       Client& client = clients_[write.client.value()];
       if (client.patience == 0) {
         EXPECT_LT(std::exchange(client.last_admitted, write.request),
@@ -97,7 +103,7 @@ class AdmissionTest : public ::testing::Test {
       }
       free_at_ = std::max(free_at_, now_) +
                  static_cast<Duration>(client.bytes) * time_per_byte_;
-      const Time done = free_at_ + delay_;
+      const Time done = free_at_ + delay;
       client.tally.late += done > now_ + write.timeout ? 1 : 0;
       longest_in_flight_ = std::max(longest_in_flight_, done - now_);
       flying_.emplace(done, std::move(write));
@@ -138,6 +144,7 @@ class AdmissionTest : public ::testing::Test {
 
   Duration time_per_byte_ = 500;  // 200 writes of the default size in a second.
   Duration delay_ = 2 * kMillisecond;
+  Duration detour_ = 0;  // Of the first node's writes.
   std::deque<Admission> nodes_;
   std::vector<Client> clients_;
   std::multimap<Time, Request> flying_;
@@ -165,6 +172,61 @@ TEST_F(AdmissionTest, ABurstIsServedAtTheCapacityWithAShortQueueInTheCluster) {
     EXPECT_EQ(Sum(&Client::Tally::refused), 0);
     EXPECT_LT(clients_[0].tally.longest, kTarget);
     EXPECT_FALSE(nodes_[0].IsOverloaded(now_));
+  }
+}
+
+TEST_F(AdmissionTest, TheQueueIsShortSoonAfterAnOverload) {
+  for (const int multiple : {2, 10}) {
+    OfferAtEachNode(50 * multiple);
+    Run(20 * kSecond);
+    OfferAtEachNode(25);
+    Run(3 * kSecond);
+    Run(kSecond);
+    for (const Client& client : clients_)
+      EXPECT_LT(client.tally.longest, kSecond) << multiple;
+  }
+}
+
+TEST_F(AdmissionTest, ABurstAtAnIdleDistantClusterWaitsForNoRound) {
+  delay_ = 200 * kMillisecond;
+  clients_ = {{}};
+  for (const int earlier_rate : {0, 1, 2'000}) {
+    clients_[0].per_second = earlier_rate;
+    Run(5 * kSecond);
+    clients_[0].per_second = 0;
+    Run(10 * kSecond);
+    for (int i = 0; i < 20; ++i) Send(0);
+    EXPECT_EQ(nodes_[0].queued_writes(), 0u) << earlier_rate;
+  }
+}
+
+TEST_F(AdmissionTest, TheRateOfAWindowThatStillGrowsRefusesNothing) {
+  time_per_byte_ = 10;
+  delay_ = 500 * kMillisecond;
+  Run(kSecond);
+  clients_ = {{.per_second = 1'000}};
+  Run(10 * kSecond);
+  EXPECT_EQ(clients_[0].tally.refused, 0);
+}
+
+TEST_F(AdmissionTest, ADistantNodeDoesNotCrowdOutANearOne) {
+  detour_ = 400 * kMillisecond;
+  clients_ = {{.per_second = 400}, {.node = 1, .per_second = 20}};
+  Run(10 * kSecond);
+  Run(20 * kSecond);
+  EXPECT_EQ(clients_[1].tally.refused, 0);
+}
+
+TEST_F(AdmissionTest, EachNodeKeepsTwoLargeWritesInFlight) {
+  time_per_byte_ = 200;
+  for (const size_t origins : {1, 2}) {
+    OfferAtEachNode(0);
+    for (size_t i = 0; i < origins; ++i) {
+      clients_[i].bytes = 700'000;
+      clients_[i].per_second = 10;
+    }
+    Run(10 * kSecond);
+    EXPECT_EQ(flying_.size(), 2 * origins);
   }
 }
 
@@ -250,22 +312,6 @@ TEST_F(AdmissionTest, NoQueueGrowsWhereOneWriteOfEachNodeExceedsTheTarget) {
     Run(30 * kSecond);
     EXPECT_LE(longest_in_flight_, (kNodes + 1) * one_write) << bytes;
     EXPECT_GT(Sum(&Client::Tally::served), 29 * kSecond / one_write) << bytes;
-  }
-}
-
-TEST_F(AdmissionTest, ABurstAfterALightLoadBeginsWithOneLargeWriteOfEachNode) {
-  time_per_byte_ = 1'250;
-  for (const size_t bytes : {20'000, 30'000, 40'000, 60'000}) {
-    OfferAtEachNode(0);
-    for (Client& client : clients_) client.bytes = bytes;
-    for (size_t write = 0; write < 10 * kNodes; ++write) {
-      Send(write % kNodes);
-      Run(2 * kTarget);
-    }
-    for (size_t write = 0; write < 3 * kNodes; ++write) Send(write % kNodes);
-    Run(kMillisecond);
-    EXPECT_EQ(flying_.size(), size_t{kNodes}) << bytes;
-    Run(kTimeout);
   }
 }
 

@@ -19,7 +19,10 @@ void SyncTime::NoteSync(Duration took, uint64_t bytes) {
   if (bytes == 0) return;
   const Sync sync{static_cast<double>(took), static_cast<double>(bytes)};
   const Sync before = std::exchange(last_, sync);
-  if (before.bytes == 0) return;
+  if (before.bytes == 0) {
+    fixed_ = sync.time;
+    return;
+  }
   const double ratio = sync.bytes / before.bytes;
   const double expected = before.time * std::max(ratio, 1.0);
   if (sync.time > kSlowdownMin * expected) {

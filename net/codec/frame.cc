@@ -53,6 +53,7 @@ void Fill(const Ping& from, wire::Ping& to) {
   if (vitals.disk_is_on_reserve) to.set_disk_is_on_reserve(true);
   if (vitals.founding != FoundingState::kHasData)
     to.set_founding(static_cast<uint32_t>(vitals.founding));
+  if (vitals.sync_time != 0) to.set_sync_time(vitals.sync_time);
   if (vitals.uptime != 0) to.set_uptime(vitals.uptime);
   for (const Seq seq : vitals.delivered) to.add_delivered(seq.value());
   if (vitals.data_bytes.has_value()) to.set_data_bytes(*vitals.data_bytes);
@@ -100,7 +101,8 @@ Ping ReadPing(const wire::Ping& from) {
           .founding = static_cast<FoundingState>(std::min(
               from.founding(), static_cast<uint32_t>(FoundingState::kWaiting))),
           .delivered = ReadDelivered(from),
-          .uptime = from.uptime()}};
+          .uptime = from.uptime(),
+          .sync_time = from.sync_time()}};
 }
 
 void Fill(const Handshake& from, wire::Handshake& to) {

@@ -40,7 +40,8 @@ struct Vitals {
   FoundingState founding = FoundingState::kHasData;
   // In bracha and broadcast: its watermark for each origin.
   std::vector<Seq> delivered;
-  Duration uptime = 0;  // Its monotonic clock, as the ping left.
+  Duration uptime = 0;     // Its monotonic clock, as the ping left.
+  Duration sync_time = 0;  // See flow::SyncTime.
 
   friend bool operator==(const Vitals&, const Vitals&) = default;
 };

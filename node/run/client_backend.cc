@@ -57,7 +57,8 @@ ClientBackend::ClientBackend(const Uses& uses)
       stats_(uses.stats),
       status_(StatusSources()),
       admission_(CoreConfig(config_, /*digester=*/nullptr),
-                 RequestMemory(config_)) {}
+                 RequestMemory(config_)),
+      baseline_(CoreConfig(config_, /*digester=*/nullptr)) {}
 
 void ClientBackend::Execute(ClientId client, RequestId request, Command command,
                             const User* user) {
@@ -247,17 +248,21 @@ void ClientBackend::AdmitWrites() {
   const Time now = loop_.now();
   if (const size_t queued = admission_.queued_writes(); queued > 0) {
     // The writes in flight will make no room, and the clients should learn why.
-    const absl::Status replica = local_.replica().replicator().Admission();
+    const absl::Status room = local_.replica().replicator().Admission();
     if (now >= peers_.quorum().HopelessAt())
       admission_.RefuseAll(peers_.quorum().Refusal(Write()));
-    if (absl::IsUnavailable(replica)) admission_.RefuseAll(replica);
+    if (absl::IsUnavailable(room)) admission_.RefuseAll(room);
     if (now - kDrainAdmits >= request_gate_.drains_since().value_or(kNever))
       admission_.RefuseAll(request_gate_.CheckAny());
     stats_.writes_dropped += queued - admission_.queued_writes();
   }
+  const Replica& replica = local_.replica();
+  const Duration baseline = baseline_.Latency(
+      replica.Voters(),
+      replica.replicator().Leads().value_or(Leadership()).leader,
+      local_.sync_time());
   for (Request& write : admission_.TakeAdmitted(
-           now, {HasWritesUnderWay(), local_.replica().Members().size(),
-                 local_.sync_time()})) {
+           now, {HasWritesUnderWay(), replica.Members().size(), baseline})) {
     if (NeedsAuthBarrier(write)) {
       auth_.Hold(std::move(write), users_);
     } else {

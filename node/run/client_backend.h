@@ -24,6 +24,7 @@
 #include "absl/status/statusor.h"
 #include "core/command.h"
 #include "core/flow/admission.h"
+#include "core/flow/baseline.h"
 #include "core/read/live_status.h"
 #include "core/service/messages.h"
 #include "core/store/arrivals.h"
@@ -80,6 +81,7 @@ class ClientBackend final : public Backend {
     admission_.NoteApplied(delivery);
   }
   const flow::Admission& admission() const { return admission_; }
+  flow::Baseline& baseline() { return baseline_; }
   std::vector<Reply> TakeRefused() { return std::exchange(refused_, {}); }
   // Whether a leader is known, a quorum is connected, and the disk responds.
   bool CanMakeProgress() const;
@@ -174,6 +176,7 @@ class ClientBackend final : public Backend {
   ClusterStats& stats_;
   const LiveStatus status_;
   flow::Admission admission_;
+  flow::Baseline baseline_;
   WriteGate write_gate_;
   PipelinedWrites pipelined_;
   std::vector<Reply> refused_;

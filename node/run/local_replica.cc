@@ -327,7 +327,8 @@ Vitals LocalReplica::OwnVitals() const {
           .founding = driver().is_suspended() ? FoundingState::kWaiting
                                               : founding().state(),
           .delivered = DeliveredBy(replica()),
-          .uptime = EventLoop::ReadClock().value()};
+          .uptime = EventLoop::ReadClock().value(),
+          .sync_time = sync_time()};
 }
 
 }  // namespace distdb

@@ -549,6 +549,7 @@ void Node::OnPeerDown(NodeId peer) {
   members_.NotePeersChanged();
   peers_.Forget(peer);
   local_.Forget(peer);
+  backend_.baseline().NoteDown(peer);
   reporter_.NoteLink(peer, /*is_congested=*/false);
   if (was_running) local_.driver().Handle(PeerDown{peer});
 }
@@ -566,6 +567,7 @@ void Node::OnMessage(NodeId from, Message message) {
 
 void Node::OnRoundTrip(NodeId peer, Duration time) {
   stats_.round_trips[peer].Add(time);
+  backend_.baseline().NoteRoundTrip(peer, time);
   HandleFrom(peer, RoundTrip{peer, time});
 }
 
@@ -577,6 +579,7 @@ void Node::OnTransit(NodeId peer, bool there, bool here) {
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   if (members_.tracker().IsReplaced(peer)) return;
   local_.Hear(peer, members_.tracker().roster().at(peer).machine.key, vitals);
+  backend_.baseline().NoteSyncTime(peer, vitals.sync_time);
   NotePeerWaiting(peer, vitals.founding == FoundingState::kWaiting);
   MaybeResumeReplica().IgnoreError();  // Run tries again, and reports it.
   if (http_ != nullptr) http_->NotePeerUrl(peer, vitals.http_url);

@@ -288,7 +288,7 @@ void DrawLoad(Settings& draw, Plan& plan) {
   for (ClientPlan& client : plan.clients) client.pause_max = 3 * kSecond;
 }
 
-// Half of the capacity or less, without faults, but perhaps between distant nodes or with slow disks.
+// At most half of the capacity, without faults, but perhaps with distant nodes or slow disks.
 void MakeLoadLight(Settings& draw, Plan& plan) {
   LoadPlan& load = plan.load;
   load.capacity = draw.OneOf({60, 120});

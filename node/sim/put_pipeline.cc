@@ -86,6 +86,8 @@ class RedisPipeline final : public PutPipeline {
     const bool is_open = Write() && Read();
     absl::string_view rest = received_;
     while (const auto reply = TakeReply(rest).value()) {
+      if (replies_ == requests_)
+        return false;  // It says why it closes the connection.
       if (++replies_ > 1) {
         results[replies_] = StatusOf(*reply);
       } else if (!StatusOf(*reply).ok()) {

@@ -84,8 +84,8 @@ class OverloadDrawer {
     plan_.heal_at = Time(draw_.active);
   }
 
-  // Below half of the capacity, and without faults. The idle cluster would commit each clump in well
-  // under its deadline.
+  // Below half of the capacity, and without faults. The bytes of a clump take at most a quarter
+  // of its deadline.
   void DrawLightLoad() {
     Overload& overload = plan_.overload;
     overload.value_bytes = OneOf({4'000u, 16'000u});
@@ -107,7 +107,13 @@ class OverloadDrawer {
         plan_.network.link_delay[static_cast<size_t>(link)] = distance;
     }
     DrawSpeeds(OneOf({10, 20}) * kMillisecond);
-    if (overload.clump > 12) plan_.config.request_timeout = 5 * kSecond;
+    // Without a leader, all of a clump leaves through one uplink.
+    const Duration per_write =
+        TimePerWrite(plan_) *
+        (draw_.HasLeader() || overload.one_origin ? 1 : nodes);
+    overload.clump = std::min(
+        overload.clump,
+        static_cast<uint32_t>(plan_.config.request_timeout / 4 / per_write));
     draw_.active =
         kFirstWriterAt.value() + nodes * overload.writer_interval + 2 * kSecond;
     plan_.heal_at = Time(draw_.active);

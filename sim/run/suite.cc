@@ -45,6 +45,7 @@
 #include "sim/plan/answers_pulls.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/latency.h"
+#include "sim/plan/overload.h"
 
 namespace distdb::sim {
 namespace {
@@ -144,6 +145,9 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
     if (is_soon && plan.config.mode == Mode::kOrdered &&
         plan.knobs[static_cast<size_t>(Knob::kWantedValues)] > 0)
       patience += std::ssize(plan.actions) * plan.disk.fsync_time;
+    // There a state transfer asks about each key by itself, beside the steady load.
+    if (plan.overload.IsOn())
+      patience = std::max(patience, RecoveryBound(plan));
     if (!CatchesUpSoon(plan)) patience = kNever - Time(0);
     return std::make_unique<Totality>(population, verdict, patience);
   });

@@ -26,12 +26,17 @@ void Admissions::Receive(NodeId node, uint64_t number) {
 
 void Admissions::Admit(NodeId node) {
   const Replica* const replica = nodes_.replica(node);
-  auto& [admission, admit_at] = processes_.at(node);
+  auto& [admission, baseline, admit_at] = processes_.at(node);
   if (replica == nullptr || run_.now() < admit_at) return;
   admit_at = kNever;
   for (Request& write : admission.TakeAdmitted(
-           run_.now(), {.has_writes = replica->Memory().waiting_writes > 0,
-                       .members = replica->Members().size()}))
+           run_.now(),
+           {.has_writes = replica->Memory().waiting_writes > 0,
+           .members = replica->Members().size(),
+           .baseline = baseline.Latency(
+               replica->Voters(),
+               replica->replicator().Leads().value_or(Leadership()).leader,
+               FixedFsyncTime(run_.plan, node))}))
     nodes_.Step(node, std::move(write));
   for (const Reply& refusal : admission.TakeRefused())
     clients_.OnReply(run_.now(), node, refusal);
@@ -46,7 +51,11 @@ void Admissions::Ping(NodeId node, NodeId peer) {
                     to.value()];
   };
   const Duration round_trip = delay(node, peer) + delay(peer, node);
+  flow::Baseline& baseline = processes_.at(node).baseline;
+  baseline.NoteRoundTrip(peer, round_trip);
+  baseline.NoteSyncTime(peer, FixedFsyncTime(plan, peer));
   nodes_.Step(node, RoundTrip{peer, round_trip});
+  Schedule(node, run_.now());
 }
 
 void Admissions::OnReply(Time at, NodeId node, const Reply& reply) {

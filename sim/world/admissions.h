@@ -8,6 +8,7 @@
 #include <map>
 
 #include "core/flow/admission.h"
+#include "core/flow/baseline.h"
 #include "sim/checkers/checker.h"
 #include "sim/world/nodes.h"
 #include "sim/world/open_loop.h"
@@ -40,9 +41,10 @@ class Admissions final : public Checker {
  private:
   struct Process {
     explicit Process(const Config& config)
-        : admission(config, config.waiting_bytes_max) {}
+        : admission(config, config.waiting_bytes_max), baseline(config) {}
 
     flow::Admission admission;
+    flow::Baseline baseline;
     Time admit_at = kNever;  // Of the earliest kAdmit on the agenda.
   };
 

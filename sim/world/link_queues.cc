@@ -96,7 +96,11 @@ int64_t LinkQueues::SendPart(NodeId from, NodeId to, Depart depart) {
   Link& link = LinkOf(from, to);
   if (link.queued_bytes == 0) return 0;
   const int64_t part = 1 + kPartTime / (1 + overload.link_byte_time);
-  const int64_t buffer = kSocketBufferWrites * overload.value_bytes;
+  // What is still on the line takes no room in the buffer.
+  const Duration delay =
+      run_.plan.network.link_delay[from.value() * nodes_ + to.value()];
+  const int64_t buffer = kSocketBufferWrites * overload.value_bytes +
+                         delay / (1 + overload.link_byte_time);
   int64_t sent = 0;
   while (sent < part && link.queued_bytes > 0 && link.departed_bytes < buffer) {
     std::deque<Item>& lane = link.urgent.empty() ? link.bulk : link.urgent;

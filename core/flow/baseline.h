@@ -1,0 +1,52 @@
+// Baseline: how long a small write takes in the idle cluster, from measurements that no queue of
+// writes changes: the shortest recent round trip to each voter, and the sync time that it reports.
+//
+// Of each it takes the value that a quorum reaches. So f Byzantine voters cannot move it beyond the
+// values of correct ones. For the same reason, a distant leader counts only where none can lie.
+
+#ifndef DISTDB_CORE_FLOW_BASELINE_H_
+#define DISTDB_CORE_FLOW_BASELINE_H_
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <optional>
+
+#include "core/config.h"
+#include "core/node_set.h"
+#include "core/types.h"
+
+namespace distdb::flow {
+
+class Baseline {
+ public:
+  // So many pings later, a longer route counts.
+  static constexpr size_t kRoundTripsKept = 8;
+
+  explicit Baseline(const Config& config)
+      : self_(config.self), mode_(config.mode) {}
+
+  void NoteRoundTrip(NodeId peer, Duration time);
+  // See SyncTime. It counts once the peer has a round trip.
+  void NoteSyncTime(NodeId peer, Duration time);
+  void NoteDown(NodeId peer) { peers_.erase(peer); }
+
+  Duration Latency(NodeSet voters, std::optional<NodeId> leader,
+                   Duration own_sync_time) const;
+
+ private:
+  struct Peer {
+    std::array<Duration, kRoundTripsKept> round_trips = {};
+    size_t pings = 0;
+    Duration round_trip = 0;  // The shortest of those.
+    Duration sync_time = 0;
+  };
+
+  const NodeId self_;
+  const Mode mode_;
+  std::map<NodeId, Peer> peers_;
+};
+
+}  // namespace distdb::flow
+
+#endif  // DISTDB_CORE_FLOW_BASELINE_H_
