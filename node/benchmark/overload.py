@@ -5,8 +5,8 @@
   node/benchmark/overload.py --distdb=PROGRAM --only=raft --limits=link --sizes=15000 --phases=2
   node/benchmark/overload.py --report FILE.jsonl OTHER.jsonl --chart=FILE.svg
 
-README.md has the method. Needs root, iproute2 and Go, and nftables for --loss. Exits with 1 if a
-target was missed or a cell failed.
+README.md has the method. Needs root, iproute2 and Go, nftables for --loss, and netem or
+vde2 for --round_trip_ms. Exits with 1 if a target was missed or a cell failed.
 """
 
 import argparse
@@ -18,6 +18,7 @@ import os
 import re
 import shutil
 import signal
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -26,11 +27,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from overload_cluster import SYSTEMS, LimitedCluster, cpu_controller
-from overload_load import STEADY, TICKS, Load, build_generator
-from overload_report import FAULTS, Result, chart, columns, combine, misses, number, tables
+from overload_load import DEADLINE, STEADY, TICKS, Load, build_generator, put_at_once
+from overload_report import FAULTS, LIGHT, Result, chart, columns, combine, misses, number, tables
 from slow_network import Line, Network, enter_own_network
 
 LEASES = 12
+BURST_BYTES = 200_000
 LEADER_CHANGES = 'etcd_server_leader_changes_seen_total'
 
 
@@ -48,10 +50,14 @@ class Cell:
         self.network = Network(sum(SYSTEMS[system]))
         if limit == 'link':
             megabits = args.mbit or (4 if int(size) < 4000 else 25 if int(size) < 100_000 else 100)
-            self.network.slow(Line(megabits))
+            self.network.slow(Line(megabits, args.round_trip_ms))
             setting = f'{megabits} Mbit/s'
+            if args.round_trip_ms:
+                setting += f', {args.round_trip_ms} ms apart'
         else:
             setting = f'{args.cores:g} cores' if cpu_controller() else 'one shared core'
+        if args.fsync_ms:
+            setting += f', fsyncs of {args.fsync_ms} ms'
         if args.loss:
             self.network.lose(args.loss)
             setting += f', {args.loss:g}% loss'
@@ -72,7 +78,7 @@ class Cell:
     def start(self, phase: str) -> Iterator[tuple[LimitedCluster, Load]]:
         args, system = self.args, self.common.system
         with (LimitedCluster(args.etcd if system == 'etcd' else args.distdb, system, self.network,
-                             args.memory_max) as cluster,
+                             args.memory_max, args.fsync_ms) as cluster,
               Load(cluster.client_urls, self.common.size, args.connections, self.leases) as load):
             while (not load.run(0)['modest ok']
                    or load.during(0, load.now)['leases granted'] < self.leases):
@@ -100,6 +106,33 @@ class Cell:
                 heal.callback(cluster.start, leader)
             rates = load.run(self.args.fault_seconds)
         return rates
+
+    def offer_light_load(self, phase: str, cluster: LimitedCluster, load: Load) -> Result:
+        result = dataclasses.replace(self.common, phase=phase)
+        # Not the leader, whose writes have a shorter way.
+        urls = sorted(cluster.client_urls, key=cluster.urls[cluster.leader()].__eq__)
+        if phase == 'idle':
+            count, took = max(1, BURST_BYTES // result.size), []
+            for _ in range(5):
+                load.run(self.args.seconds / 4)
+                ok, seconds = put_at_once(urls[0], count, result.size)
+                result.offered, result.ok = result.offered + count, result.ok + ok
+                took.append(seconds)
+            result.burst_seconds = statistics.median(took)
+            return result
+        with (Load(urls[:1], result.size, self.args.connections) as first,
+              Load(urls[1:2], result.size, self.args.connections) as second):
+            first.offer(result.capacity / 4)
+            first.run(self.args.seconds / 2)
+            second.offer(result.capacity / 4)
+            second.run(self.args.seconds)
+            for each in first, second:
+                each.offer(0)
+            second.run(DEADLINE + 1)
+            total = first.during(0, first.now) + second.during(0, second.now)
+        result.offered, result.ok = total['offered'], total['ok']
+        result.refused, result.timeouts = total['refused'], total['timeouts']
+        return result
 
     def measure(self, phase: str, cluster: LimitedCluster, load: Load) -> Result:
         result = dataclasses.replace(self.common, phase=phase)
@@ -151,7 +184,8 @@ class Cell:
                 raise SystemExit('no put succeeded; raise --mbit or --cores')
         for phase in self.args.phases.split(','):
             with self.start(phase) as (cluster, load):
-                result = self.measure(phase, cluster, load)
+                measure = self.offer_light_load if phase in LIGHT else self.measure
+                result = measure(phase, cluster, load)
             print(json.dumps(dataclasses.asdict(result)), flush=True)
             self.say('; '.join(f'{name} {value}' for name, value in columns(result).items())
                      + f'; machine {result.machine_busy:.0%} busy')
@@ -192,11 +226,13 @@ def parse_arguments() -> argparse.Namespace:
     add('--limits', default='link,cpu', help='limited resources')
     add('--sizes', default='256,15000,700000', help='value sizes in bytes')
     add('--phases', default='1,2,10,pause,partition,restart',
-        help='multiples of the capacity, and faults')
+        help='multiples of the capacity, faults, and the light loads `writers` and `idle`')
     add('--seconds', type=float, default=20, help='duration of a burst')
     add('--fault_seconds', type=float, default=8, help='duration of a fault')
     add('--patience', type=float, default=20, help='seconds to wait for a recovery')
     add('--mbit', type=int, help="rate of each node's link, instead of 4, 25 or 100 by value size")
+    add('--round_trip_ms', type=int, default=0, help='distance between nodes with limited links')
+    add('--fsync_ms', type=int, default=0, help='what each fsync takes; needs strace')
     add('--loss', type=float, default=0, help='percentage of packets lost between nodes')
     add('--cores', type=float, default=0.1, help='CPU quota of each node')
     add('--memory_max', type=int, default=512, help="distdb's memory limit in MiB")
@@ -215,8 +251,8 @@ def parse_arguments() -> argparse.Namespace:
     for flag, pattern, allowed in (
             ('only', '|'.join(SYSTEMS), ', '.join(SYSTEMS)), ('limits', 'link|cpu', 'link, cpu'),
             ('sizes', r'[1-9]\d{1,5}', 'numbers from 10 to 999999'),
-            ('phases', '|'.join([r'(?=.*[1-9])\d*\.?\d+', *FAULTS]),
-             ', '.join(['positive numbers', *FAULTS]))):
+            ('phases', '|'.join([r'(?=.*[1-9])\d*\.?\d+', *FAULTS, *LIGHT]),
+             ', '.join(['positive numbers', *FAULTS, *LIGHT]))):
         items = getattr(args, flag).split(',')
         if len(set(items)) < len(items) or not all(re.fullmatch(pattern, each) for each in items):
             parser.error(f'--{flag} must be a comma-separated subset of: {allowed}')
@@ -230,6 +266,8 @@ def parse_arguments() -> argparse.Namespace:
             parser.error(f'{getattr(args, flag)} was not found; give its path with --{flag}')
     if args.loss and not shutil.which('nft'):
         parser.error('--loss needs nft: apt-get install nftables')
+    if args.fsync_ms and not shutil.which('strace'):
+        parser.error('--fsync_ms needs strace: apt-get install strace')
     if args.jobs > 1 and 'cpu' in args.limits and not cpu_controller():
         parser.error('without cgroups, cells that are limited by the CPU need --jobs=1')
     return args

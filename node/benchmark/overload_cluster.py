@@ -28,10 +28,15 @@ def cpu_controller() -> Path | None:
 class LimitedCluster(Servers):
     """Clients reach the nodes by links without a limit."""
 
-    def __init__(self, program: str, system: str, network: Network, memory_mib: int) -> None:
+    def __init__(self, program: str, system: str, network: Network, memory_mib: int,
+                 fsync_ms: int = 0) -> None:
         super().__init__(program, system, network.machines)
         self.network = network
         self.memory_mib = memory_mib
+        # With -D the node itself remains the child process.
+        self.slow_disk = ['strace', '-Dfqq', '--seccomp-bpf', '-o/dev/null',
+                          '-etrace=fsync,fdatasync',
+                          f'-einject=fsync,fdatasync:delay_enter={fsync_ms}ms'] if fsync_ms else []
         self.voters = SYSTEMS[system][0]
         self.hosts = [f'{PEERS}{node + 1}' for node in range(network.machines)]
         self.cgroups: set[Path] = set()
@@ -61,10 +66,10 @@ class LimitedCluster(Servers):
 
     def command(self, node: int) -> list[str]:
         if self.name != 'etcd':
-            return [*self.network.on(node), *super().command(node)]
+            return [*self.network.on(node), *self.slow_disk, *super().command(node)]
         peers = [f'http://{host}:7101' for host in self.hosts]
-        return [*self.network.on(node), self.program, f'--name=e{node}', '--logger=zap',
-                '--log-level=error', f'--data-dir={self.data}/{node}',
+        return [*self.network.on(node), *self.slow_disk, self.program, f'--name=e{node}',
+                '--logger=zap', '--log-level=error', f'--data-dir={self.data}/{node}',
                 f'--listen-client-urls={self.urls[node]}', f'--listen-peer-urls={peers[node]}',
                 f'--advertise-client-urls={self.urls[node]}', f'--quota-backend-bytes={8 << 30}',
                 f'--initial-advertise-peer-urls={peers[node]}',

@@ -1,15 +1,20 @@
 """Builds and drives the load generator, overload.go, and evaluates its events."""
 
+import base64
+import http.client
 import json
 import shutil
 import subprocess
 import sys
 import threading
+import time
 from collections import Counter, defaultdict
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Self
 
 CACHE = Path.home() / '.cache/distdb-peers/overload'
+DEADLINE = 5  # Seconds for each put, as in overload.go.
 TICKS = 4  # In a second.
 STEADY = 5  # Seconds for which a cluster must be normal.
 
@@ -29,6 +34,25 @@ def build_generator() -> None:
     (CACHE / 'go.mod').write_text('module load\ngo 1.26\nrequire golang.org/x/net v0.64.0\n')
     if subprocess.run(['go', 'build', '-mod=mod'], cwd=CACHE).returncode:
         raise SystemExit('the load generator failed to build; it needs Go 1.26')
+
+
+def put_at_once(url: str, count: int, size: int) -> tuple[int, float]:
+    """Returns how many of these JSON puts succeeded, and the seconds that all took."""
+    body = json.dumps({'key': 'YnVyc3Q=', 'value': base64.b64encode(b'v' * size).decode()})
+
+    def put(_: int) -> bool:
+        connection = http.client.HTTPConnection(url.removeprefix('http://'), timeout=2 * DEADLINE)
+        try:
+            connection.request('POST', '/v3/kv/put', body, {'Grpc-Timeout': f'{DEADLINE}S'})
+            return connection.getresponse().status == 200
+        except OSError:
+            return False
+        finally:
+            connection.close()
+
+    began = time.monotonic()
+    with ThreadPoolExecutor(count) as pool:
+        return sum(pool.map(put, range(count))), time.monotonic() - began
 
 
 class Timeline:

@@ -7,6 +7,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 FAULTS = ('pause', 'partition', 'restart')
+# Phases in which every put must succeed. Their results count puts, not rates.
+LIGHT = ('writers', 'idle')
 COLOURS = {'etcd': '#555', 'raft': '#0072b2', 'ordered': '#d55e00', 'voters': '#cc79a7',
            'bracha': '#009e73'}
 WIDTH, HEIGHT, TOP = 290, 210, 56  # Of a panel, and of the chart's heading.
@@ -20,7 +22,7 @@ class Result:
     limit: str  # `link` or `cpu`.
     setting: str  # The limit in words.
     size: int
-    phase: str  # A multiple of the capacity, or one of FAULTS.
+    phase: str  # A multiple of the capacity, or one of FAULTS or LIGHT.
     capacity: float
     label: str = ''
     offered: float = 0
@@ -37,6 +39,7 @@ class Result:
     memory_max_mib: int = 0
     crashes: int = 0
     machine_busy: float = 0  # The share of all cores, whoever used them.
+    burst_seconds: float | None = None  # In the phase `idle`.
     errors: dict[str, int] = field(default_factory=dict)
 
     @property
@@ -50,7 +53,7 @@ class Result:
 
     @property
     def multiple(self) -> float:
-        return 0.5 if self.phase in FAULTS else float(self.phase)
+        return 0.5 if self.phase in FAULTS + LIGHT else float(self.phase)
 
     @property
     def share(self) -> float:
@@ -68,6 +71,9 @@ def combine(lines: Iterable[str]) -> list[Result]:
 
 def misses(result: Result, results: list[Result]) -> set[str]:
     """The columns that miss their target. etcd has no targets, but must get its load too."""
+    if result.phase in LIGHT:
+        is_served = 0 < result.offered <= result.ok
+        return set() if is_served or result.system == 'etcd' else {'successful'}
     missed = {'offered': result.offered < 0.9 * result.multiple * result.capacity - 0.5}
     if result.system != 'etcd':
         burst = result.phase not in FAULTS
@@ -88,6 +94,10 @@ def number(value: float | None) -> str:
 
 
 def columns(result: Result) -> dict[str, str]:
+    if result.phase in LIGHT:
+        return {'capacity': number(result.capacity), 'load': result.phase,
+                'successful': f'{result.ok:,.0f} of {result.offered:,.0f}',
+                'burst, s': number(result.burst_seconds)}
     burst = {'offered': f'{result.offered / result.capacity:.1f}×',
              'successful': f'{number(result.ok)} ({result.share:.0%})',
              'refused': number(result.refused), 'timed out': number(result.timeouts),
@@ -136,11 +146,13 @@ def cells(results: list[Result]) -> list[list[Result]]:
 
 
 def tables(results: list[Result]) -> str:
-    """Markdown: the bursts, the faults, and a summary."""
+    """Markdown: the bursts, the faults, a summary of those, and the light loads."""
+    heavy = [each for each in results if each.phase not in LIGHT]
     return '\n'.join(table(rows) for rows in (
-        [(each, marked(each, results)) for each in results if each.phase not in FAULTS],
+        [(each, marked(each, results)) for each in heavy if each.phase not in FAULTS],
         [(each, marked(each, results)) for each in results if each.phase in FAULTS],
-        [(cell[0], summary(cell, results)) for cell in cells(results)]) if rows)
+        [(cell[0], summary(cell, results)) for cell in cells(heavy)],
+        [(each, marked(each, results)) for each in results if each.phase in LIGHT]) if rows)
 
 
 def text(x: float, y: float, words: str, anchor: str = 'middle') -> str:
@@ -178,7 +190,7 @@ def panel(results: list[Result]) -> list[str]:
 
 def chart(results: list[Result]) -> str:
     """SVG, with a panel for each value size and limit."""
-    bursts = [each for each in results if each.phase not in FAULTS]
+    bursts = [each for each in results if each.phase not in FAULTS + LIGHT]
     titles = list(dict.fromkeys(each.panel for each in bursts))
     heading = "Successful puts against offered load, both relative to each system's capacity"
     parts = [f'<svg xmlns="http://www.w3.org/2000/svg" width="{3 * WIDTH}" '

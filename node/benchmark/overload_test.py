@@ -54,6 +54,12 @@ class ReportTest(unittest.TestCase):
             with self.subTest(changes):
                 self.assertEqual(tables([result(**changes)]).count('✗'), 2)  # With the summary.
 
+    def test_every_put_of_a_light_load_must_succeed(self):
+        for phase in 'writers', 'idle':
+            for offered, ok, marks in (100, 100, 0), (100, 99, 1), (0, 0, 1):
+                self.assertEqual(tables([result(phase=phase, offered=offered, ok=ok)]).count('✗'),
+                                 marks)
+
     def test_a_fault_may_cost_the_leader_and_the_leases(self):
         fault = result(phase='restart', ok=0, leader_changes=1, leases_lost=12, recovery=10)
         self.assertFalse(misses(fault, []))
