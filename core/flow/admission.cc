@@ -279,7 +279,7 @@ void Admission::Serve(Lane& lane, Time now) {
   }
 }
 
-// A window that travels as one batch occupies one link or disk at a time, and leaves the others idle.
+// A window that travels as one batch occupies one link or disk at a time, and the others idle.
 void Admission::Pace(size_t bytes, Time now) {
   part_bytes_ += bytes;
   if (part_bytes_ < std::max(window_.bytes() / kPartsPerWindow, kPartBytesMin))

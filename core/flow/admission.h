@@ -25,6 +25,7 @@
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/event.h"
+#include "core/flow/baseline.h"
 #include "core/flow/congestion_window.h"
 #include "core/flow/fair_queue.h"
 #include "core/flow/sender.h"
@@ -60,7 +61,7 @@ class Admission {
   struct ReplicaState {
     bool has_writes = false;  // MemoryUse::waiting_writes is not 0.
     int members = 1;
-    Duration baseline = 0;  // Baseline::Latency.
+    LatencyRange baseline;
   };
   // To be called in each event-loop iteration, and by NextDeadline.
   std::vector<Request> TakeAdmitted(Time now, const ReplicaState& replica);

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -94,8 +95,9 @@ class AdmissionTest : public ::testing::Test {
   }
 
   void Poll(Admission& node, Duration delay) {
+    const LatencyRange baseline = range_.value_or(LatencyRange{delay, delay});
     for (Request& write :
-         node.TakeAdmitted(now_, {!flying_.empty(), kNodes, delay})) {
+         node.TakeAdmitted(now_, {!flying_.empty(), kNodes, baseline})) {
       Client& client = clients_[write.client.value()];
       if (client.patience == 0) {
         EXPECT_LT(std::exchange(client.last_admitted, write.request),
@@ -144,7 +146,8 @@ class AdmissionTest : public ::testing::Test {
 
   Duration time_per_byte_ = 500;  // 200 writes of the default size in a second.
   Duration delay_ = 2 * kMillisecond;
-  Duration detour_ = 0;  // Of the first node's writes.
+  Duration detour_ = 0;                // Of the first node's writes.
+  std::optional<LatencyRange> range_;  // By default, exactly the delay.
   std::deque<Admission> nodes_;
   std::vector<Client> clients_;
   std::multimap<Time, Request> flying_;
@@ -228,6 +231,42 @@ TEST_F(AdmissionTest, EachNodeKeepsTwoLargeWritesInFlight) {
     Run(10 * kSecond);
     EXPECT_EQ(flying_.size(), 2 * origins);
   }
+}
+
+TEST_F(AdmissionTest, LargeWritesOfADistantNodeDoNotGoOneByOne) {
+  time_per_byte_ = 100;
+  for (const int delay_ms : {600, 1'200, 1'800, 2'400}) {
+    delay_ = delay_ms * kMillisecond;
+    clients_ = {{.bytes = 700'000, .per_second = 3}};
+    Run(40 * kSecond);
+    Run(20 * kSecond);
+    EXPECT_EQ(clients_[0].tally.refused, 0) << delay_ms;
+  }
+}
+
+// As when the nearest quorum's voters answer pings, but one of them does not vote.
+TEST_F(AdmissionTest, ALightLoadIsServedWhereverInItsRangeTheBaselineIs) {
+  constexpr Duration kFar = 500 * kMillisecond;
+  OfferAtEachNode(0);
+  clients_[0].per_second = 60;
+  clients_[1].per_second = 30;
+  for (const Duration most : {kFar, LatencyRange::kUnknown}) {
+    range_ = {.least = 0, .most = most};
+    for (const Duration delay : {kMillisecond, kFar / 2, kMillisecond, kFar}) {
+      delay_ = delay;
+      Run(10 * kSecond);
+      Run(10 * kSecond);
+      EXPECT_EQ(Sum(&Client::Tally::refused), 0) << delay;
+      EXPECT_LT(clients_[1].tally.longest, delay + kTarget);
+    }
+  }
+}
+
+TEST_F(AdmissionTest, AnUnknownBaselineDoesNotFollowTheQueue) {
+  range_ = {.least = 0, .most = LatencyRange::kUnknown};
+  OfferAtEachNode(500);
+  Run(60 * kSecond);
+  EXPECT_LT(longest_in_flight_, 5 * kTarget);
 }
 
 TEST_F(AdmissionTest, AWriteThatWouldMissItsDeadlineIsRefusedAtOnce) {

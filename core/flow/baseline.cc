@@ -13,19 +13,12 @@ namespace {
 // In sequence, in the mode that needs the most.
 constexpr int kRoundTripsPerWrite = 2;
 constexpr int kSyncsPerWrite = 3;
-
-using Times = absl::InlinedVector<Duration, 8>;
-
-// The longest of the `count` shortest, or of all if there are fewer.
-Duration ReachedBy(int count, Times& times) {
-  if (times.empty()) return 0;
-  std::sort(times.begin(), times.end());
-  return times[std::min(static_cast<size_t>(count), times.size()) - 1];
-}
+constexpr Duration kTimeMax = 3'600 * kSecond;
 
 }  // namespace
 
 void Baseline::NoteRoundTrip(NodeId peer, Duration time) {
+  time = std::clamp<Duration>(time, 0, kTimeMax);
   Peer& known = peers_[peer];
   if (known.pings == 0) known.round_trips.fill(time);
   known.round_trips[known.pings++ % kRoundTripsKept] = time;
@@ -33,32 +26,41 @@ void Baseline::NoteRoundTrip(NodeId peer, Duration time) {
 }
 
 void Baseline::NoteSyncTime(NodeId peer, Duration time) {
-  constexpr Duration kTimeMax = 3'600 * kSecond;
   peers_[peer].sync_time = std::clamp<Duration>(time, 0, kTimeMax);
 }
 
-Duration Baseline::Latency(NodeSet voters, std::optional<NodeId> leader,
-                           Duration own_sync_time) const {
+LatencyRange Baseline::Latency(NodeSet voters, std::optional<NodeId> leader,
+                               Duration own_sync_time) const {
   const ModeRow& mode = RowOf(mode_);
-  Times round_trips;
-  Times sync_times;
+  const bool adds_leader =
+      leader.has_value() && !mode.survives_liars && peers_.contains(*leader);
+  const Duration to_leader = adds_leader ? peers_.at(*leader).round_trip : 0;
+  const auto through = [&](const Peer& voter) {
+    return kRoundTripsPerWrite * std::max(voter.round_trip, to_leader) +
+           kSyncsPerWrite * std::max(voter.sync_time, own_sync_time);
+  };
+  absl::InlinedVector<Duration, 8> times;
+  NodeSet measured;
   if (voters.Contains(self_)) {
-    round_trips.push_back(0);
-    sync_times.push_back(own_sync_time);
+    times.push_back(through(Peer()));
+    measured.Insert(self_);
   }
-  Duration to_leader = 0;
+  bool knows_disks = true;
   for (const auto& [node, peer] : peers_) {
     if (!voters.Contains(node) || peer.pings == 0) continue;
-    round_trips.push_back(peer.round_trip);
-    sync_times.push_back(peer.sync_time);
-    if (node == leader && !mode.survives_liars) to_leader = peer.round_trip;
+    times.push_back(through(peer));
+    measured.Insert(node);
+    knows_disks = knows_disks && peer.sync_time > 0;
   }
-  const int quorum =
-      std::max(voters.size() - mode.faults_max(voters.size()), 1);
-  return kRoundTripsPerWrite *
-             std::max(ReachedBy(quorum, round_trips), to_leader) +
-         kSyncsPerWrite *
-             std::max(ReachedBy(quorum, sync_times), own_sync_time);
+  if (times.empty()) return {through(Peer()), LatencyRange::kUnknown};
+  std::ranges::sort(times);
+  const int faults = mode.faults_max(voters.size());
+  const int quorum = voters.size() - faults;
+  const int rank = mode.survives_liars ? measured.size() - faults : quorum;
+  const bool is_bounded = knows_disks && measured.size() >= quorum &&
+                          (!leader.has_value() || measured.Contains(*leader));
+  return {times[static_cast<size_t>(std::clamp(rank, 1, measured.size()) - 1)],
+          is_bounded ? times.back() : LatencyRange::kUnknown};
 }
 
 }  // namespace distdb::flow

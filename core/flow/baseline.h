@@ -1,8 +1,10 @@
 // Baseline: how long a small write takes in the idle cluster, from measurements that no queue of
 // writes changes: the shortest recent round trip to each voter, and the sync time that it reports.
 //
-// Of each it takes the value that a quorum reaches. So f Byzantine voters cannot move it beyond the
-// values of correct ones. For the same reason, a distant leader counts only where none can lie.
+// These give each voter a latency, but do not show which voters really answer. So the result is a
+// range, from the fastest quorum to the slowest voter, within which congestion_window.h times the
+// writes themselves. f Byzantine voters cannot move its lower end beyond the values of correct ones.
+// For the same reason, the way to a distant leader is added only where none can lie.
 
 #ifndef DISTDB_CORE_FLOW_BASELINE_H_
 #define DISTDB_CORE_FLOW_BASELINE_H_
@@ -18,6 +20,14 @@
 
 namespace distdb::flow {
 
+struct LatencyRange {
+  // The upper end where a voter that the writes may need cannot be measured.
+  static constexpr Duration kUnknown = 24 * 3'600 * kSecond;
+
+  Duration least = 0;
+  Duration most = 0;
+};
+
 class Baseline {
  public:
   // So many pings later, a longer route counts.
@@ -27,12 +37,12 @@ class Baseline {
       : self_(config.self), mode_(config.mode) {}
 
   void NoteRoundTrip(NodeId peer, Duration time);
-  // See SyncTime. It counts once the peer has a round trip.
+  // See SyncTime; 0 if the peer reports none. It counts once the peer has a round trip.
   void NoteSyncTime(NodeId peer, Duration time);
   void NoteDown(NodeId peer) { peers_.erase(peer); }
 
-  Duration Latency(NodeSet voters, std::optional<NodeId> leader,
-                   Duration own_sync_time) const;
+  LatencyRange Latency(NodeSet voters, std::optional<NodeId> leader,
+                       Duration own_sync_time) const;
 
  private:
   struct Peer {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 
@@ -16,7 +17,7 @@ void Hear(Baseline& baseline, int peer, Duration round_trip,
   baseline.NoteSyncTime(NodeId(peer), sync_time);
 }
 
-TEST(BaselineTest, FByzantineVotersNeitherRaiseNorLowerIt) {
+TEST(BaselineTest, FByzantineVotersNeitherRaiseNorLowerItsLowerEnd) {
   for (const int faults : {1, 2, 3}) {
     const int voters = 3 * faults + 1;
     // The second node is an endpoint.
@@ -28,9 +29,11 @@ TEST(BaselineTest, FByzantineVotersNeitherRaiseNorLowerIt) {
           const bool lies = peer >= voters - faults;
           Hear(baseline, peer, lies ? lie : kFar, lies ? lie : kFar / 2);
         }
-        EXPECT_EQ(baseline.Latency(NodeSet::FirstN(voters),
-                                   /*leader=*/NodeId(voters - 1),
-                                   /*own_sync_time=*/0),
+        EXPECT_EQ(baseline
+                      .Latency(NodeSet::FirstN(voters),
+                               /*leader=*/NodeId(voters - 1),
+                               /*own_sync_time=*/0)
+                      .least,
                   2 * kFar + 3 * kFar / 2);
       }
     }
@@ -40,7 +43,7 @@ TEST(BaselineTest, FByzantineVotersNeitherRaiseNorLowerIt) {
 TEST(BaselineTest, AFarNodeCountsOnlyIfItLeadsOrTheQuorumNeedsIt) {
   Baseline baseline({.self = NodeId(0), .mode = Mode::kRaft});
   const auto latency = [&](int leader) {
-    return baseline.Latency(NodeSet::FirstN(3), NodeId(leader), 0);
+    return baseline.Latency(NodeSet::FirstN(3), NodeId(leader), 0).least;
   };
   Hear(baseline, 1, 1, 0);
   Hear(baseline, 2, kFar, 0);
@@ -50,14 +53,47 @@ TEST(BaselineTest, AFarNodeCountsOnlyIfItLeadsOrTheQuorumNeedsIt) {
   EXPECT_EQ(latency(0), 2 * kFar);
 }
 
+TEST(BaselineTest, AQuorumNeedsEitherTheSlowDiskOrTheFarNode) {
+  for (const Duration sync_time : {kFar / 2, kFar}) {
+    Baseline baseline({.self = NodeId(0), .mode = Mode::kRaft});
+    Hear(baseline, 1, 0, sync_time);
+    Hear(baseline, 2, kFar, 0);
+    EXPECT_EQ(baseline.Latency(NodeSet::FirstN(3), NodeId(0), 0).least,
+              std::min(3 * sync_time, 2 * kFar));
+  }
+}
+
+TEST(BaselineTest, ALiarDoesNotStandInForAVoterThatIsNotMeasured) {
+  Baseline baseline({.self = NodeId(0), .mode = Mode::kOrdered});
+  Hear(baseline, 1, kFar, 0);
+  Hear(baseline, 2, 100 * kFar, 0);
+  EXPECT_EQ(baseline.Latency(NodeSet::FirstN(4), NodeId(0), 0).least, 2 * kFar);
+}
+
+TEST(BaselineTest, TheSlowestVoterIsTheUpperEndIfAllThatIsNeededIsMeasured) {
+  Baseline baseline({.self = NodeId(0), .mode = Mode::kRaft});
+  const auto most = [&](int leader) {
+    return baseline.Latency(NodeSet::FirstN(3), NodeId(leader), 0).most;
+  };
+  EXPECT_EQ(most(0), LatencyRange::kUnknown);  // No quorum.
+  Hear(baseline, 1, 1, 1);
+  EXPECT_EQ(most(0), 5);
+  EXPECT_EQ(most(2), LatencyRange::kUnknown);  // The leader is behind a relay.
+  Hear(baseline, 2, kFar, 0);
+  EXPECT_EQ(most(0), LatencyRange::kUnknown);  // No sync time.
+  Hear(baseline, 2, kFar, 1);
+  EXPECT_EQ(most(0), 2 * kFar + 3);
+}
+
 TEST(BaselineTest, OnlyALastingRiseOfTheRoundTripCounts) {
   Baseline baseline({.self = NodeId(0), .mode = Mode::kRaft});
   Hear(baseline, 1, 1, 0);
   for (size_t pings = 1; pings <= Baseline::kRoundTripsKept; ++pings) {
-    EXPECT_EQ(baseline.Latency(NodeSet::FirstN(2), std::nullopt, 0), 2);
+    EXPECT_EQ(baseline.Latency(NodeSet::FirstN(2), std::nullopt, 0).least, 2);
     Hear(baseline, 1, kFar, 0);
   }
-  EXPECT_EQ(baseline.Latency(NodeSet::FirstN(2), std::nullopt, 0), 2 * kFar);
+  EXPECT_EQ(baseline.Latency(NodeSet::FirstN(2), std::nullopt, 0).least,
+            2 * kFar);
 }
 
 }  // namespace

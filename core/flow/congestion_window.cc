@@ -35,7 +35,13 @@ CongestionWindow::CongestionWindow(Duration election_timeout,
           std::max<Duration>(election_timeout / kBytesPerTimeout, 1)),
       bytes_max_(std::max(bytes_max, kBytesMin)) {}
 
-void CongestionWindow::SetBaseline(Duration latency) {
+Duration CongestionWindow::baseline() const {
+  return std::clamp(timed_baseline_, range_.least, range_.most);
+}
+
+void CongestionWindow::SetBaseline(const LatencyRange& range) {
+  range_ = range;
+  const Duration latency = baseline();
   // A queue must not make writes time out.
   const Duration most = std::clamp(latency / 8 * 9, timeout_ / 3 * 2, timeout_);
   allowed_ = std::max(target_, std::min(2 * latency, most));
@@ -49,8 +55,14 @@ size_t CongestionWindow::IdleBytes() const {
 size_t CongestionWindow::BytesForLargeWrites(const Round& round) const {
   const Duration transfer =
       static_cast<Duration>(round.write_bytes) * time_per_byte_;
-  const Duration time = std::min(allowed_ + transfer, timeout_ / 2);
-  return std::min(2 * round.write_bytes, Scaled(round, time, /*factor_max=*/2));
+  const Duration time =
+      std::max(allowed_, std::min(allowed_ + transfer, timeout_ / 2));
+  // A second write adds only to the part of the latency that exceeds the baseline.
+  Round beyond = round;
+  beyond.latency -= baseline();
+  return std::min(2 * round.write_bytes,
+                  Scaled(beyond, std::max<Duration>(time - baseline(), 0),
+                         /*factor_max=*/2));
 }
 
 void CongestionWindow::SetBytes(size_t bytes) {
@@ -63,15 +75,19 @@ void CongestionWindow::NoteSilence(Time now) {
 
 void CongestionWindow::NoteRound(const Round& round, Time now) {
   const bool is_late = round.latency > allowed_;
+  // A write that finds a sync in progress takes twice as long as the quickest.
+  timed_baseline_ = std::min(timed_baseline_, 2 * round.latency);
   size_t wanted = BytesForLargeWrites(round);
   if (is_late) {
     // A node that allows less latency than the others would be crowded out. These shares add up to
     // less than the whole, so all windows shrink while all nodes are late.
     const size_t share =
         round.other_bytes / static_cast<size_t>(round.members + 1);
+    wanted = std::max(wanted, share);
+    if (round.own_bytes <= std::max(wanted, kBytesMin) + round.write_bytes)
+      timed_baseline_ = round.latency;
     wanted = std::max(
-        {wanted, share,
-         std::min(bytes_, Scaled(round, allowed_, /*factor_max=*/0.8))});
+        wanted, std::min(bytes_, Scaled(round, allowed_, /*factor_max=*/0.8)));
   } else {
     // The constant makes the windows of competing nodes converge.
     wanted = std::max(

@@ -3,7 +3,8 @@
 // It is delay-based, so it needs no knowledge of whether links, disks or processors are the
 // bottleneck. The caller times one write after another, and each is a *round*. The window follows
 // what the round's rate delivers within the allowed latency, which is the target or twice the
-// baseline (baseline.h).
+// baseline. That is the lower end of the measured range (baseline.h). If a round is late although
+// the window cannot shrink, its latency becomes the baseline, but never beyond the range.
 //
 // A window that is not used returns to what the slowest cluster would commit in that time.
 
@@ -12,6 +13,7 @@
 
 #include <cstddef>
 
+#include "core/flow/baseline.h"
 #include "core/types.h"
 
 namespace distdb::flow {
@@ -36,12 +38,13 @@ class CongestionWindow {
   size_t bytes() const { return bytes_; }
   Duration allowed_latency() const { return allowed_; }
 
-  void SetBaseline(Duration latency);
+  void SetBaseline(const LatencyRange& range);
   // No write is in flight.
   void NoteSilence(Time now);
   void NoteRound(const Round& round, Time now);
 
  private:
+  Duration baseline() const;
   size_t IdleBytes() const;
   size_t BytesForLargeWrites(const Round& round) const;
   void SetBytes(size_t bytes);
@@ -50,6 +53,8 @@ class CongestionWindow {
   const Duration timeout_;
   const Duration time_per_byte_;  // In the slowest cluster.
   const size_t bytes_max_;
+  LatencyRange range_;
+  Duration timed_baseline_ = 0;
   Duration allowed_ = target_;
   size_t bytes_ = kBytesMin;
   Time expires_at_;  // Unless a round needs the window before.

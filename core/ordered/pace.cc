@@ -54,11 +54,7 @@ void Pace::NoteSent(Time now, const InstanceId& id, uint32_t life) {
 void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
                        Duration patience, bool earns_time) {
   if (earns_time) bytes_ += entry.payload.size();
-  const uint64_t size = earns_time ? entry.payload.size() : 0;
-  if (size >= largest_ || now >= largest_at_ + kHolds * patience) {
-    largest_ = size;
-    largest_at_ = now;
-  }
+  NoteSize(now, earns_time ? entry.payload.size() : 0, patience);
   Origin& origin = origins_[entry.instance.origin.value()];
   if (entry.life > origin.life) origin.seq = Seq(0);  // It will never come.
   if (origin.seq == Seq(0) || entry.life != origin.life ||
@@ -77,6 +73,13 @@ void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
   if (doubled_ > 0 && now >= needed_at_ + kEasedAfter * patience) {
     --doubled_;
     needed_at_ = now;
+  }
+}
+
+void Pace::NoteSize(Time now, uint64_t bytes, Duration patience) {
+  if (bytes >= largest_ || now >= largest_at_ + kHolds * patience) {
+    largest_ = bytes;
+    largest_at_ = now;
   }
 }
 

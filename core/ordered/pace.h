@@ -52,6 +52,8 @@ class Pace {
                    Duration patience, bool earns_time = true);
   void NoteNewLeader(Time now);
 
+  // An entry counts once it is applied, and at its origin as soon as it is proposed.
+  void NoteSize(Time now, uint64_t bytes, Duration patience);
   // How long the largest recent entry may take to replicate, at a fixed rate.
   Duration EntryTime() const;
   bool IsSlow(Time now) const { return now < slow_until_; }

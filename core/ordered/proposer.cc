@@ -127,6 +127,8 @@ InstanceId Proposer::Propose(const Payload& batch, Effects& effects) {
   bytes += Sign(seq, bytes);
   Entry proposal = OwnEntry(seq, Payload(std::move(bytes)));
   const InstanceId id = proposal.instance;
+  monitor_.pace().NoteSize(node_.now, proposal.payload.size(),
+                           monitor_.Timeout());
   queue_.Push(proposal.payload, node_.now, FirstRetryAfter());
   if (!node_.IsLeading())
     monitor_.pace().NoteSent(node_.now, id, proposal.life);

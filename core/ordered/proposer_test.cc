@@ -91,8 +91,9 @@ class OpenSessionsTest : public ComponentTest {
     Apply(Opening(1));
     node_.times.NoteTime(WallTime(kSecond));
   }
-  void Propose() {
-    proposer_.Propose(Payload(testing::PutPayload("k", "v")), effects_);
+  void Propose(size_t bytes = 1) {
+    proposer_.Propose(
+        Payload(testing::PutPayload("k", std::string(bytes, 'v'))), effects_);
   }
   Entry OwnWrite() {
     Propose();
@@ -189,6 +190,12 @@ TEST_F(CongestionTest,
       0, 1, {Epoch(1), NodeId(3), Seq(1)}, Payload(std::string(700'000, 'v'))};
   monitor_.pace().NoteApplied(node_.now, large, /*usual=*/0, timeout_);
   Propose();
+  EXPECT_EQ(ReceiversAfter(2 * timeout_ - 1), NodeSet());
+  EXPECT_EQ(ReceiversAfter(1), node_.others());
+}
+
+TEST_F(CongestionTest, TheFirstLargeProposalGetsAsMuchTimeAsLaterOnes) {
+  Propose(/*bytes=*/700'000);
   EXPECT_EQ(ReceiversAfter(2 * timeout_ - 1), NodeSet());
   EXPECT_EQ(ReceiversAfter(1), node_.others());
 }

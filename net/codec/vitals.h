@@ -41,7 +41,7 @@ struct Vitals {
   // In bracha and broadcast: its watermark for each origin.
   std::vector<Seq> delivered;
   Duration uptime = 0;     // Its monotonic clock, as the ping left.
-  Duration sync_time = 0;  // See flow::SyncTime.
+  Duration sync_time = 0;  // See flow::SyncTime. 0: not reported.
 
   friend bool operator==(const Vitals&, const Vitals&) = default;
 };

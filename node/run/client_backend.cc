@@ -257,7 +257,7 @@ void ClientBackend::AdmitWrites() {
     stats_.writes_dropped += queued - admission_.queued_writes();
   }
   const Replica& replica = local_.replica();
-  const Duration baseline = baseline_.Latency(
+  const flow::LatencyRange baseline = baseline_.Latency(
       replica.Voters(),
       replica.replicator().Leads().value_or(Leadership()).leader,
       local_.sync_time());

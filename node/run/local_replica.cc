@@ -328,7 +328,7 @@ Vitals LocalReplica::OwnVitals() const {
                                               : founding().state(),
           .delivered = DeliveredBy(replica()),
           .uptime = EventLoop::ReadClock().value(),
-          .sync_time = sync_time()};
+          .sync_time = std::max<Duration>(sync_time(), 1)};
 }
 
 }  // namespace distdb
