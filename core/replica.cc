@@ -567,7 +567,10 @@ void Replica::TakeSkipped(Effects& effects) {
       std::any_of(effects.skipped.begin(), effects.skipped.end(),
                   [](const Dot& last) { return last.seq != Seq(0); });
   recovery_->HandleSkipped(has_skipped);
-  writes_.CompleteUnseen(Watermark(config_.self), effects);
+  // Not up to the watermark, which includes what this step delivers.
+  for (const Dot& last : effects.skipped) {
+    if (last.origin == config_.self) writes_.CompleteUnseen(last.seq, effects);
+  }
   // A read sees all that this step brings.
   if (!HasNews(effects)) reads_.ServeReady(effects);
 }

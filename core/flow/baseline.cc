@@ -10,9 +10,9 @@
 namespace distdb::flow {
 namespace {
 
-// In sequence, in the mode that needs the most.
+// In sequence, in the mode that needs the most. Each of three syncs may find another in progress.
 constexpr int kRoundTripsPerWrite = 2;
-constexpr int kSyncsPerWrite = 3;
+constexpr int kSyncsPerWrite = 6;
 constexpr Duration kTimeMax = 3'600 * kSecond;
 
 }  // namespace

@@ -3,8 +3,8 @@
 //
 // These give each voter a latency, but do not show which voters really answer. So the result is a
 // range, from the fastest quorum to the slowest voter, within which congestion_window.h times the
-// writes themselves. f Byzantine voters cannot move its lower end beyond the values of correct ones.
-// For the same reason, the way to a distant leader is added only where none can lie.
+// writes themselves. f Byzantine voters cannot move its lower end beyond the values of correct
+// ones. For the same reason, the way to a distant leader is added only where none can lie.
 
 #ifndef DISTDB_CORE_FLOW_BASELINE_H_
 #define DISTDB_CORE_FLOW_BASELINE_H_

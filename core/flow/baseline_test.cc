@@ -34,7 +34,7 @@ TEST(BaselineTest, FByzantineVotersNeitherRaiseNorLowerItsLowerEnd) {
                                /*leader=*/NodeId(voters - 1),
                                /*own_sync_time=*/0)
                       .least,
-                  2 * kFar + 3 * kFar / 2);
+                  2 * kFar + 6 * kFar / 2);
       }
     }
   }
@@ -54,12 +54,12 @@ TEST(BaselineTest, AFarNodeCountsOnlyIfItLeadsOrTheQuorumNeedsIt) {
 }
 
 TEST(BaselineTest, AQuorumNeedsEitherTheSlowDiskOrTheFarNode) {
-  for (const Duration sync_time : {kFar / 2, kFar}) {
+  for (const Duration sync_time : {kFar / 4, kFar}) {
     Baseline baseline({.self = NodeId(0), .mode = Mode::kRaft});
     Hear(baseline, 1, 0, sync_time);
     Hear(baseline, 2, kFar, 0);
     EXPECT_EQ(baseline.Latency(NodeSet::FirstN(3), NodeId(0), 0).least,
-              std::min(3 * sync_time, 2 * kFar));
+              std::min(6 * sync_time, 2 * kFar));
   }
 }
 
@@ -77,12 +77,12 @@ TEST(BaselineTest, TheSlowestVoterIsTheUpperEndIfAllThatIsNeededIsMeasured) {
   };
   EXPECT_EQ(most(0), LatencyRange::kUnknown);  // No quorum.
   Hear(baseline, 1, 1, 1);
-  EXPECT_EQ(most(0), 5);
+  EXPECT_EQ(most(0), 8);
   EXPECT_EQ(most(2), LatencyRange::kUnknown);  // The leader is behind a relay.
   Hear(baseline, 2, kFar, 0);
   EXPECT_EQ(most(0), LatencyRange::kUnknown);  // No sync time.
   Hear(baseline, 2, kFar, 1);
-  EXPECT_EQ(most(0), 2 * kFar + 3);
+  EXPECT_EQ(most(0), 2 * kFar + 6);
 }
 
 TEST(BaselineTest, OnlyALastingRiseOfTheRoundTripCounts) {

@@ -2,8 +2,8 @@
 //
 // A saturated disk takes longer the more it is given. If that counted as latency, the congestion
 // window would give it more still. So the estimate is where the line through the last two syncs
-// meets zero bytes. The first sync, or a sudden slowdown, counts as fixed at first; if the disk has lost throughput
-// instead, the next larger sync shows that.
+// meets zero bytes. The first sync, or a sudden slowdown, counts as fixed at first; if the disk has
+// lost throughput instead, the next larger sync shows that.
 
 #ifndef DISTDB_CORE_FLOW_SYNC_TIME_H_
 #define DISTDB_CORE_FLOW_SYNC_TIME_H_
