@@ -19,9 +19,6 @@ constexpr size_t kWriteOverheadBytes = 64;
 constexpr size_t kUrgentWindowBytes = 256 * 1024;
 // A connection with less than this waiting may use the reserve of a full queue.
 constexpr size_t kModestBytes = 64 * 1024;
-constexpr int kPartsPerWindow = 4;
-// In a smaller batch the votes would take much of the links.
-constexpr size_t kPartBytesMin = 16 * 1024;
 constexpr Duration kRatePeriod = 500 * kMillisecond;
 constexpr Duration kOverloadShownFor = 5 * kSecond;
 // A write that has timed out may never be applied here, so it keeps its room only this long.
@@ -51,10 +48,8 @@ bool Admission::HasRoom(const Lane& lane, size_t bytes) const {
   return used + bytes <= window || used <= window / 2;
 }
 
-Time Admission::AdmitsAt(const Lane& lane) const {
-  if (lane.queue.empty() || !HasRoom(lane, lane.queue.Next().bytes))
-    return kNever;
-  return &lane == &ordinary_ ? next_part_at_ : Time(0);
+bool Admission::CanAdmit(const Lane& lane) const {
+  return !lane.queue.empty() && HasRoom(lane, lane.queue.Next().bytes);
 }
 
 bool Admission::HasMemory(const Lane& lane, const WaitingWrite& write) const {
@@ -266,7 +261,7 @@ void Admission::Serve(Lane& lane, Time now) {
       Shed(lane, queue.Remove(write.id()), now);
     }
   }
-  while (AdmitsAt(lane) <= now) {
+  while (CanAdmit(lane)) {
     if (&lane == &ordinary_ && IsAboutToBeAbandoned(queue.Next())) {
       queue.Defer();
       continue;
@@ -275,18 +270,7 @@ void Admission::Serve(Lane& lane, Time now) {
     // The timeout at the replica is what remains. 0 would stand for the default.
     write.request.timeout = std::max<Duration>(DeadlineOf(write) - now, 1);
     Admit(lane, std::move(write.request), write.bytes);
-    if (&lane == &ordinary_) Pace(write.bytes, now);
   }
-}
-
-// A window that travels as one batch occupies one link or disk at a time, and the others idle.
-void Admission::Pace(size_t bytes, Time now) {
-  part_bytes_ += bytes;
-  if (part_bytes_ < std::max(window_.bytes() / kPartsPerWindow, kPartBytesMin))
-    return;
-  part_bytes_ = 0;
-  next_part_at_ = now + std::min(latency_, window_.allowed_latency()) /
-                            (2 * kPartsPerWindow);
 }
 
 std::vector<Request> Admission::TakeAdmitted(Time now,
@@ -311,9 +295,10 @@ std::vector<Request> Admission::TakeAdmitted(Time now,
 }
 
 Time Admission::NextDeadline() const {
-  if (!admitted_.empty() || !refused_.empty()) return Time(0);
-  return std::min({AdmitsAt(urgent_), AdmitsAt(ordinary_),
-                   urgent_.queue.NextExpiry(), ordinary_.queue.NextExpiry(),
+  if (!admitted_.empty() || !refused_.empty() || CanAdmit(urgent_) ||
+      CanAdmit(ordinary_))
+    return Time(0);
+  return std::min({urgent_.queue.NextExpiry(), ordinary_.queue.NextExpiry(),
                    timed_out_bytes_ > 0 ? timed_out_until_ : kNever});
 }
 

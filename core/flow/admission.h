@@ -104,8 +104,7 @@ class Admission {
   };
 
   bool HasRoom(const Lane& lane, size_t bytes) const;
-  // When its next write may go, unless room is made before.
-  Time AdmitsAt(const Lane& lane) const;
+  bool CanAdmit(const Lane& lane) const;
   bool HasMemory(const Lane& lane, const WaitingWrite& write) const;
   bool WouldMissDeadline(const WaitingWrite& write) const;
   Duration TimeoutOf(const WaitingWrite& write) const {
@@ -122,7 +121,6 @@ class Admission {
   void Refuse(const WaitingWrite& write, const absl::Status& why);
   void Shed(Lane& lane, const WaitingWrite& write, Time now);
   void Serve(Lane& lane, Time now);
-  void Pace(size_t bytes, Time now);
   void EndRound(const ReplicaState& replica, Time now);
 
   const NodeId self_;
@@ -140,9 +138,6 @@ class Admission {
   bool has_committed_late_ = false;
   std::optional<TimedWrite> timed_;
   Duration latency_ = 0;  // Of the last round.
-  // Waiting writes are admitted in parts of the window.
-  size_t part_bytes_ = 0;
-  Time next_part_at_;
   Time progress_at_;
   std::optional<Backlog> backlog_;
   // The arrival of the last write that was abandoned shortly before its turn.

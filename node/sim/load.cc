@@ -193,8 +193,9 @@ void Load::AwaitRecoveryAndCheck() {
 
 void Load::CheckLightLoad() {
   const LoadPlan& load = plan_.load;
+  // The last writer may wait for about a deadline before its first clump.
   host_.Sleep(std::ssize(cluster_.all()) * load.writer_interval +
-              load.deadline);
+              2 * load.deadline);
   std::string unserved;
   for (const LoadClient& client : clients_) {
     const PutCounts puts = client.Between(began_, kNever);
