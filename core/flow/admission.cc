@@ -234,8 +234,7 @@ void Admission::NoteApplied(const Delivery& delivery) {
   }
 }
 
-void Admission::EndRound(const ReplicaState& replica, Time now) {
-  timed_->round.members = replica.members;
+void Admission::EndRound(Time now) {
   latency_ = timed_->round.latency;
   window_.NoteRound(timed_->round, now);
   timed_.reset();
@@ -275,9 +274,9 @@ void Admission::Serve(Lane& lane, Time now) {
 
 std::vector<Request> Admission::TakeAdmitted(Time now,
                                              const ReplicaState& replica) {
-  window_.SetBaseline(replica.baseline);
+  window_.SetCluster(replica.baseline, replica.members);
   // The round ends only here, so that it includes the rest of the timed write's batch.
-  if (timed_.has_value() && timed_->is_answered) EndRound(replica, now);
+  if (timed_.has_value() && timed_->is_answered) EndRound(now);
   // Otherwise each write would get only what the queue has left of its timeout, and miss that too.
   if (std::exchange(has_committed_late_, false)) progress_at_ = now;
   if (!replica.has_writes || now >= timed_out_until_) timed_out_bytes_ = 0;

@@ -121,7 +121,7 @@ class Admission {
   void Refuse(const WaitingWrite& write, const absl::Status& why);
   void Shed(Lane& lane, const WaitingWrite& write, Time now);
   void Serve(Lane& lane, Time now);
-  void EndRound(const ReplicaState& replica, Time now);
+  void EndRound(Time now);
 
   const NodeId self_;
   const Duration request_timeout_;

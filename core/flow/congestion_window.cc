@@ -39,7 +39,8 @@ Duration CongestionWindow::baseline() const {
   return std::clamp(timed_baseline_, range_.least, range_.most);
 }
 
-void CongestionWindow::SetBaseline(const LatencyRange& range) {
+void CongestionWindow::SetCluster(const LatencyRange& range, int members) {
+  members_ = std::max(members, 1);
   range_ = range;
   const Duration latency = baseline();
   // A queue must not make writes time out.
@@ -47,8 +48,11 @@ void CongestionWindow::SetBaseline(const LatencyRange& range) {
   allowed_ = std::max(target_, std::min(2 * latency, most));
 }
 
+// A burst usually reaches all nodes at once, so they share the target.
 size_t CongestionWindow::IdleBytes() const {
-  return static_cast<size_t>(allowed_ / time_per_byte_);
+  const Duration time =
+      std::clamp(2 * baseline(), target_ / members_, allowed_);
+  return static_cast<size_t>(time / time_per_byte_);
 }
 
 // With one write in flight, each hop would wait for the whole of it, and leave the others idle.
@@ -81,8 +85,7 @@ void CongestionWindow::NoteRound(const Round& round, Time now) {
   if (is_late) {
     // A node that allows less latency than the others would be crowded out. These shares add up to
     // less than the whole, so all windows shrink while all nodes are late.
-    const size_t share =
-        round.other_bytes / static_cast<size_t>(round.members + 1);
+    const size_t share = round.other_bytes / static_cast<size_t>(members_ + 1);
     wanted = std::max(wanted, share);
     if (round.own_bytes <= std::max(wanted, kBytesMin) + round.write_bytes)
       timed_baseline_ = round.latency;

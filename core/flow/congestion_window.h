@@ -27,8 +27,7 @@ class CongestionWindow {
     size_t write_bytes = 0;  // Its size.
     // Of this node's writes that were answered, it included.
     size_t own_bytes = 0;
-    size_t other_bytes = 0;  // Of other nodes' writes that were applied.
-    int members = 1;
+    size_t other_bytes = 0;   // Of other nodes' writes that were applied.
     bool is_limited = false;  // Writes have waited for the window.
   };
 
@@ -38,7 +37,7 @@ class CongestionWindow {
   size_t bytes() const { return bytes_; }
   Duration allowed_latency() const { return allowed_; }
 
-  void SetBaseline(const LatencyRange& range);
+  void SetCluster(const LatencyRange& range, int members);
   // No write is in flight.
   void NoteSilence(Time now);
   void NoteRound(const Round& round, Time now);
@@ -54,6 +53,7 @@ class CongestionWindow {
   const Duration time_per_byte_;  // In the slowest cluster.
   const size_t bytes_max_;
   LatencyRange range_;
+  int members_ = 1;
   Duration timed_baseline_ = 0;
   Duration allowed_ = target_;
   size_t bytes_ = kBytesMin;

@@ -75,7 +75,8 @@ TEST_F(LinkQueuesTest, AVoteOvertakesAValueThatHasBegunToLeave) {
 }
 
 TEST_F(LinkQueuesTest, AReceiverThatHandlesNothingStallsItsLink) {
-  for (const uint64_t number : {1, 2, 3}) Add(number, kValue);
+  // The line holds a few bytes beside the buffer.
+  for (const uint64_t number : {1, 2, 3}) Add(number, kValue + kValue / 10);
   EXPECT_EQ(Departures(), (Numbers{1, 2}));
   Arrive(1);
   EXPECT_EQ(Departures(), Numbers{3});
