@@ -28,7 +28,8 @@ std::string WhyNoReplicatedUsers(const RestoreTarget& target) {
     return absl::StrCat("mode ", ValueInStatus(status, "mode"));
   if (HasGrants(status)) return "a cluster with grants";
   // A merge would bring back revoked passwords, or give access to users that anybody has added.
-  const bool has_users = !ValueInStatus(status, "replicated_users").empty();
+  const absl::string_view count = ValueInStatus(status, "replicated_users");
+  const bool has_users = !count.empty() && count != "0";
   return target.has_keys && has_users && !target.may_activate_users
              ? "a cluster with keys and users of its own, without "
                "--activate_users,"
