@@ -99,9 +99,9 @@ void PrintCoverage(const Results& results, std::FILE* out) {
   }
   if (results.excused > 0)
     tell("excused", results.excused,
-         "Liveness was waived for a write rejected with RESOURCE_EXHAUSTED, "
-         "because a faulty member's watermark lagged, which blocks garbage "
-         "collection of retained payloads");
+         "Liveness was waived for a TTL that was refused because no majority "
+         "of the clocks agreed, or for a write that was refused because a "
+         "faulty member's watermark blocked the collection of payloads");
   if (results.gave_up == 0) return;
   tell("given up", results.gave_up,
        "the search for a linearization took too long, or the right reply was "

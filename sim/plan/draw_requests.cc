@@ -152,11 +152,13 @@ class RequestDrawer {
     const uint64_t size = 1 + Choose(Decision::kOperationSize, 3, i);
     for (uint64_t m = 0; m < size; ++m) {
       const bool deletes = kind >= 6;
+      // A TTL may wait for the clocks until the faults end, so a replica's first write has none.
+      const bool may_expire = !deletes && i >= replicas_.size();
       write.mutations.push_back(
           {.kind = deletes ? MutationKind::kDelete : MutationKind::kPut,
            .key = Key(i, m),
            .value = deletes ? "" : Value(i, m),
-           .expiry = deletes ? Expiry() : DrawExpiry(i * 16 + m)});
+           .expiry = may_expire ? DrawExpiry(i * 16 + m) : Expiry()});
     }
     ask.command = std::move(write);
     return ask;

@@ -4,6 +4,7 @@
 // The number of seeds is 1,000; SWARM_SEEDS in the environment changes it:
 //   ./bazelw test --config=opt //sim/run:swarm_test --test_env=SWARM_SEEDS=10000
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstdlib>
@@ -15,10 +16,13 @@
 #include <vector>
 
 #include "core/replica.h"
+#include "core/replica/timekeeper.h"
+#include "core/replica/write_checks.h"
 #include "core/snapshot/snapshot.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
 #include "gtest/gtest.h"
+#include "sim/checkers/claims.h"
 #include "sim/plan/changes.h"
 #include "sim/run/run.h"
 #include "sim/world/check_handler.h"
@@ -58,6 +62,19 @@ class Origins : public Observer {
   NodeSet delivered_;
   NodeSet before_healing_;
   bool healed_ = false;
+};
+
+// Whether a node refused a TTL because it did not know the time.
+class RefusedTtls : public Observer {
+ public:
+  void OnStep(Time, NodeId, const Event&, const Effects& effects) override {
+    for (const Reply& reply : effects.replies)
+      any_ = any_ || IsForUnknownTime(reply.status);
+  }
+  bool any() const { return any_; }
+
+ private:
+  bool any_ = false;
 };
 
 // Whether a node did not echo a SEND for which it could only have lacked room.
@@ -146,6 +163,17 @@ class WithheldEchoes : public Observer {
   bool withheld_ = false;
 };
 
+// Whether a node may get no write before the faults end, or hold it until it knows the time.
+bool DelaysWrites(const Plan& plan) {
+  return plan.overload.IsOn() ||
+         std::ranges::any_of(plan.actions, [](const Action& action) {
+           const auto* const pause = std::get_if<Pause>(&action.body);
+           const auto* const ask = std::get_if<Ask>(&action.body);
+           return (pause != nullptr && pause->suspends) ||
+                  (ask != nullptr && SetsTtl(ask->command));
+         });
+}
+
 uint64_t SeedsWanted() {
   const char* wanted = std::getenv("SWARM_SEEDS");
   return wanted == nullptr ? 1000 : std::stoull(wanted);
@@ -230,22 +258,30 @@ TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
   std::array<uint64_t, kFaultNames> struck{};
   uint64_t begin_at_once = 0;
   uint64_t deliver_all = 0;
+  uint64_t undelayed = 0;
+  uint64_t undelayed_deliver_all = 0;
   uint64_t deliver_early = 0;
   uint64_t excused = 0;
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
     const Plan plan = PlanOfSeed(seed, RunOptions());
     Origins origins(plan.Correct());
-    Observer* const observers[] = {&origins};
+    RefusedTtls refused_ttls;
+    Observer* const observers[] = {&origins, &refused_ttls};
     const RunResult result = RunSeed(seed, RunOptions(), observers);
     EXPECT_FALSE(result.violation.has_value()) << "seed " << seed;
     for (size_t i = 0; i < kFaultNames; ++i) {
       struck[i] += result.faults[static_cast<FaultName>(i)] > 0 ? 1 : 0;
     }
-    excused += result.excused > 0 ? 1 : 0;
+    if (result.excused > 0 && (HasTrueClocks(plan) || !refused_ttls.any()))
+      ++excused;
     // In the others nodes first ask whether they are new.
     if (plan.config.raft.has_its_disk) {
       ++begin_at_once;
       deliver_all += origins.HasAll() ? 1 : 0;
+      if (!DelaysWrites(plan)) {
+        ++undelayed;
+        undelayed_deliver_all += origins.HasAll() ? 1 : 0;
+      }
     }
     deliver_early += origins.HasAnyBeforeHealing() ? 1 : 0;
   }
@@ -266,10 +302,12 @@ TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
                                                              : 20;
     EXPECT_GE(struck[i] * often, seeds) << FaultNameText(fault);
   }
-  EXPECT_GE(deliver_all * 10, begin_at_once * 9);
+  EXPECT_GE(undelayed * 2, seeds);
+  EXPECT_GE(undelayed_deliver_all * 10, undelayed * 9);
+  EXPECT_GE(deliver_all * 20, begin_at_once * 17);
   // While the faults last, half of the seeds deliver from a correct origin.
   EXPECT_GE(deliver_early * 5, seeds * 2);
-  EXPECT_EQ(excused, 0u);
+  EXPECT_EQ(excused, 0u) << "only clocks that disagree may excuse a refusal";
   RecordProperty("deliver_all", std::to_string(deliver_all));
   RecordProperty("deliver_early", std::to_string(deliver_early));
 }
