@@ -244,6 +244,18 @@ TEST_F(AdmissionTest, LargeWritesOfADistantNodeDoNotGoOneByOne) {
   }
 }
 
+TEST_F(AdmissionTest, AnIdleDistantWindowGrowsBeyondOneLargestWrite) {
+  time_per_byte_ = 100;
+  for (const int delay_ms : {600, 1'200, 1'800}) {
+    delay_ = delay_ms * kMillisecond;
+    OfferAtEachNode(0);
+    Run(60 * kSecond);
+    clients_ = {{.bytes = 1'500'000, .per_second = 1}};
+    Run(40 * kSecond);
+    EXPECT_EQ(clients_[0].tally.refused, 0) << delay_ms;
+  }
+}
+
 // As when the nearest quorum's voters answer pings, but one of them does not vote.
 TEST_F(AdmissionTest, ALightLoadIsServedWhereverInItsRangeTheBaselineIs) {
   constexpr Duration kFar = 500 * kMillisecond;
