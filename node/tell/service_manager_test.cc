@@ -168,13 +168,16 @@ TEST_F(ServiceManagerTest, AWatchdogOfAnotherProcessIsNotOurs) {
   EXPECT_EQ(Heard(), "");
 }
 
-TEST_F(ServiceManagerTest, WithoutSystemdNothingHappens) {
-  ServiceManager manager(loop_.get());
-  manager.Ready("serving");
-  manager.Stopping("draining");
-  setenv("NOTIFY_SOCKET", std::string(500, 'x').c_str(), 1);
-  ServiceManager misled(loop_.get());
-  misled.Ready("serving");
+TEST_F(ServiceManagerTest, ASocketNameThatIsTooLongIsNotTruncated) {
+  std::string name = absl::StrCat("@distdb-test-", getpid());
+  name.resize(sizeof(sockaddr_un::sun_path) - 1, 'x');
+  Listen(name);
+  ServiceManager(loop_.get()).Ready("serving");
+  EXPECT_THAT(Heard(), StartsWith("READY=1\n"));
+  name.resize(500, 'x');
+  setenv("NOTIFY_SOCKET", name.c_str(), 1);
+  ServiceManager(loop_.get()).Ready("serving");
+  EXPECT_EQ(Heard(), "");
 }
 
 }  // namespace
