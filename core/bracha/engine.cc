@@ -177,10 +177,12 @@ void Engine::HandleTransit(const Transit& transit) {
   DISTDB_CHECK(others_.Contains(transit.peer),
                "a channel is that of another member");
   Peer& state = peers_[transit.peer.value()];
+  const bool has_arrived = state.way.sends() && !transit.to_peer;
   state.way.HearTransit(transit);
-  if (transit.to_peer) return state.Disarm();
+  if (!state.up()) return;
   // Once all has arrived, it may take as long as ever to show progress.
-  if (state.up()) state.Arm(now_, WaitFor(state));
+  state.Arm(now_, WaitFor(state));
+  if (has_arrived) state.Postpone(now_ + WaitFor(state));
 }
 
 void Engine::HandlePeerDown(NodeId peer) {

@@ -59,7 +59,7 @@ class Peer {
   uint64_t collected(NodeId origin) const { return collected_[origin.value()]; }
   // Up to there it keeps a stream no more, as it has told (Engine::GoneUpTo).
   Seq gone(NodeId origin) const { return gone_[origin.value()]; }
-  Time next_resend() const { return next_resend_; }
+  Time next_resend() const { return way.sends() ? kNever : next_resend_; }
 
   void Open() {
     up_ = true;
@@ -148,6 +148,8 @@ class Peer {
     next_resend_ = now + interval;
   }
   void Disarm() { next_resend_ = kNever; }
+  // Keeps the backoff, which the transit of a repeated payload must not reset.
+  void Postpone(Time until) { next_resend_ = std::max(next_resend_, until); }
 
   // The timer has fired: waits twice as long, or `interval` again if the peer
   // has made progress.

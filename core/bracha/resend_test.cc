@@ -241,6 +241,30 @@ TEST(ResendTest, WhatIsOnItsWayIsNeitherSentNorAskedForAgain) {
   EXPECT_EQ(cluster.Get(3, "k"), "v");
 }
 
+// As while the disks of too many peers are slow or full.
+TEST(ResendTest, TheTransitOfARepeatedPayloadDoesNotResetTheBackoff) {
+  const auto sends_in_a_minute = [](bool tells_transit) {
+    Cluster cluster(4);
+    cluster.Run();
+    int sends = 0;
+    cluster.DropWhere([&sends](const InFlight& sent) {
+      if (sent.to == 3 && sent.message.kind == MessageKind::kSend) ++sends;
+      return sent.to == 2 || sent.to == 3;
+    });
+    cluster.Put(0, "k", "v");
+    for (int told = 0, step = 0; step < 1'200; ++step) {
+      cluster.Run(50 * kMillisecond);
+      if (std::exchange(told, sends) == sends || !tells_transit) continue;
+      cluster.Step(0, Transit{.peer = NodeId(3), .to_peer = true});
+      cluster.Step(0, Transit{.peer = NodeId(3)});
+    }
+    return sends;
+  };
+  const int sends = sends_in_a_minute(/*tells_transit=*/true);
+  EXPECT_GT(sends, 10);
+  EXPECT_LE(sends, sends_in_a_minute(/*tells_transit=*/false));
+}
+
 TEST(ResendTest, ALiarThatOnlySaysThatSomethingComesIsNotWaitedForForEver) {
   Cluster cluster(4);
   cluster.Run();
