@@ -246,13 +246,24 @@ Applied ApplyLoop::ApplyUnordered(const Delivery& delivery) {
   const InstanceId& instance = delivery.instance;
   Store& store = uses_.store;
   const transfer::Doubts& doubts = uses_.recovery.transfer().doubts();
-  if (doubts.empty()) {
+  // A state transfer may have brought a delete before its delivery, and so hidden its result.
+  const auto is_done = [&](const MutationView& mutation) {
+    if (mutation.kind != MutationKind::kDelete ||
+        instance.origin != uses_.config.self)
+      return false;
+    const EntryPtr held = store.entries().Find(mutation.key);
+    return held != nullptr &&
+           held->version == Version{batch.timestamp, instance.origin,
+                                    instance.seq, held->version.index};
+  };
+  if (doubts.empty() && std::ranges::none_of(batch.mutations, is_done)) {
     return {.existed = IsAlone(uses_.config) ? store.ApplyAlone(instance, batch)
                                              : store.Apply(instance, batch)};
   }
   Applied applied;
   for (const MutationView& mutation : batch.mutations) {
-    applied.guessed.push_back(doubts.IsAbout(mutation.key));
+    applied.guessed.push_back(doubts.IsAbout(mutation.key) ||
+                              is_done(mutation));
   }
   applied.existed = store.Apply(instance, batch);
   uses_.recovery.Review(batch);

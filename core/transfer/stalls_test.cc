@@ -178,5 +178,29 @@ TEST(RestartedPeerTest, ItAnswersForTheSameFloorsAsBefore) {
   EXPECT_EQ(cluster.replica(0).horizon().collected().floor[1], Seq(23));
 }
 
+// While the disk is full, a state transfer may bring the node its own delete.
+TEST(FullDiskTest, ADeleteNeverReportsThatItsLiveKeyWasMissing) {
+  for (int steps = 0; steps < 40; ++steps) {
+    testing::Cluster cluster(
+        4, [](Config& config) { config.request_timeout = 60 * kSecond; });
+    cluster.Put(0, "key", "v");
+    cluster.Run();
+    const Write remove{{{.kind = MutationKind::kDelete, .key = "key"}}};
+    cluster.Step(3, Request{ClientId(1), RequestId(1'000), remove});
+    cluster.Tick(3);
+    for (int step = 0; step < steps; ++step) {
+      for (int node = 0; node < 4; ++node) cluster.Sync(node);
+      cluster.DeliverOne();
+    }
+    cluster.FillDisk(3);
+    cluster.Run(10 * kSecond);
+    cluster.EmptyDisk(3);
+    cluster.Run();
+    ASSERT_EQ(cluster.replies(3).size(), 1u) << steps;
+    const Reply& reply = cluster.replies(3).back();
+    EXPECT_TRUE(reply.existed == 1 || !reply.status.ok()) << steps;
+  }
+}
+
 }  // namespace
 }  // namespace distdb::transfer

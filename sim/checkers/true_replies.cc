@@ -200,7 +200,8 @@ void TrueReplies::OnStep(Time, NodeId id, const Event& event,
   }
   forget_until([](const AskedWrite&) { return false; });
   effects.ForEachNew([&](const Delivery& delivery) {
-    Deliver(node, delivery, delivery.instance.origin == id);
+    Deliver(node, delivery, delivery.instance.origin == id,
+            /*ends_transfer=*/!effects.skipped.empty());
   });
   if (!effects.skipped.empty()) {
     FindAhead(id, /*also_gone=*/true);
@@ -314,7 +315,8 @@ void TrueReplies::Pass(const AskedWrite& write, Place& place) {
   place.transactions += write.transaction != nullptr ? 1 : 0;
 }
 
-void TrueReplies::Deliver(Node& node, const Delivery& delivery, bool is_own) {
+void TrueReplies::Deliver(Node& node, const Delivery& delivery, bool is_own,
+                          bool ends_transfer) {
   ReadDelivery(delivery, population().first_entry_format, batch_);
   outcomes_.clear();
   // The write may take the place of the very key of which that is so.
@@ -334,7 +336,8 @@ void TrueReplies::Deliver(Node& node, const Delivery& delivery, bool is_own) {
   while (!node.proposed.empty() && node.proposed.front().seq == id.seq) {
     const AskedWrite& write = node.proposed.front();
     Applied applied{.token = {id.origin, id.seq}};
-    applied.was_unsure = was_unsure || IsAhead(node, write);
+    // What a transfer has brought ahead of the streams is known only after this step.
+    applied.was_unsure = was_unsure || ends_transfer || IsAhead(node, write);
     Note(write, place, applied);
     Pass(write, place);
     if (node.awaited.erase({write.request, write.number}) > 0) {
@@ -378,7 +381,8 @@ void TrueReplies::OnRecovered(Time, NodeId id, const Recovered& recovered) {
   // Most of it was delivered before. But a crash may have come between the
   // record of a delivery and the step that would have told of it.
   for (const Delivery& delivery : recovered.delivered) {
-    Deliver(nodes_[id.value()], delivery, /*is_own=*/false);
+    Deliver(nodes_[id.value()], delivery, /*is_own=*/false,
+            /*ends_transfer=*/false);
   }
   // Unless peers have sent it the state, it has lost what it lacks.
   FindAhead(id, /*also_gone=*/!recovered.skipped.empty());

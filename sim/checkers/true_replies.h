@@ -124,7 +124,8 @@ class TrueReplies : public Checker {
   static bool IsAhead(const Node& node, const AskedWrite& write);
   // What the write there has done, by `existed_` and `outcomes_`.
   void Note(const AskedWrite& write, const Place& place, Applied& applied);
-  void Deliver(Node& node, const Delivery& delivery, bool is_own);
+  void Deliver(Node& node, const Delivery& delivery, bool is_own,
+               bool ends_transfer);
   // A reply that is not OK.
   static void Forget(Node& node, const Reply& reply);
   // What is wrong with a reply that is OK; empty: nothing.
