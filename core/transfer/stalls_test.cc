@@ -1,5 +1,6 @@
 // State transfers that have only just enough peers to finish.
 
+#include <deque>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -178,27 +179,64 @@ TEST(RestartedPeerTest, ItAnswersForTheSameFloorsAsBefore) {
   EXPECT_EQ(cluster.replica(0).horizon().collected().floor[1], Seq(23));
 }
 
-// While the disk is full, a state transfer may bring the node its own delete.
+// Node 3's disk is full from so many steps after the request until a state transfer has brought it
+// its own write.
+Reply WriteAtAFullDisk(MutationKind kind, int steps) {
+  testing::Cluster cluster(
+      4, [](Config& config) { config.request_timeout = 60 * kSecond; });
+  cluster.Put(0, "key", "v");
+  cluster.Run();
+  cluster.Step(3, Request{ClientId(1), RequestId(1'000),
+                          Write{{{.kind = kind, .key = "key"}}}});
+  cluster.Tick(3);
+  for (int step = 0; step < steps; ++step) {
+    for (int node = 0; node < 4; ++node) cluster.Sync(node);
+    cluster.DeliverOne();
+  }
+  cluster.FillDisk(3);
+  cluster.Run(10 * kSecond);
+  cluster.EmptyDisk(3);
+  cluster.Run();
+  EXPECT_EQ(cluster.replies(3).size(), 1u);
+  return cluster.replies(3).at(0);
+}
+
 TEST(FullDiskTest, ADeleteNeverReportsThatItsLiveKeyWasMissing) {
   for (int steps = 0; steps < 40; ++steps) {
-    testing::Cluster cluster(
-        4, [](Config& config) { config.request_timeout = 60 * kSecond; });
-    cluster.Put(0, "key", "v");
-    cluster.Run();
-    const Write remove{{{.kind = MutationKind::kDelete, .key = "key"}}};
-    cluster.Step(3, Request{ClientId(1), RequestId(1'000), remove});
-    cluster.Tick(3);
-    for (int step = 0; step < steps; ++step) {
-      for (int node = 0; node < 4; ++node) cluster.Sync(node);
-      cluster.DeliverOne();
-    }
-    cluster.FillDisk(3);
-    cluster.Run(10 * kSecond);
-    cluster.EmptyDisk(3);
-    cluster.Run();
-    ASSERT_EQ(cluster.replies(3).size(), 1u) << steps;
-    const Reply& reply = cluster.replies(3).back();
+    const Reply reply = WriteAtAFullDisk(MutationKind::kDelete, steps);
     EXPECT_TRUE(reply.existed == 1 || !reply.status.ok()) << steps;
+  }
+}
+
+TEST(FullDiskTest, APutThatIsDeliveredAsATransferEndsIsAcknowledged) {
+  for (int steps = 0; steps < 40; ++steps)
+    EXPECT_TRUE(WriteAtAFullDisk(MutationKind::kPut, steps).status.ok())
+        << steps;
+}
+
+// As with a slow disk, it always lags a little. Two origins write only now and then.
+TEST(SlowNodeTest, TheFirstWriteOfAnIdleOriginStartsNoStateTransfer) {
+  constexpr Duration kDelay = 300 * kMillisecond;
+  testing::Cluster cluster(4);
+  cluster.Run();
+  std::deque<std::pair<Time, InFlight>> delayed;
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.to != 3 || sent.message.kind == MessageKind::kWatermark)
+      return false;
+    delayed.emplace_back(cluster.now() + kDelay, sent);
+    return true;
+  });
+  for (int step = 1; step <= 2'000; ++step) {
+    if (step % 5 == 0) cluster.Put(0, "steady", "v");
+    if (step % 173 == 0) cluster.Put(1, "rare", "v");
+    if (step % 191 == 0) cluster.Put(2, "rare", "v");
+    cluster.Run(10 * kMillisecond);
+    while (!delayed.empty() && delayed.front().first <= cluster.now()) {
+      const InFlight sent = delayed.front().second;
+      delayed.pop_front();
+      cluster.Inject(sent.from, sent.to, sent.message);
+    }
+    ASSERT_FALSE(cluster.replica(3).transfer().progress().has_value()) << step;
   }
 }
 

@@ -21,6 +21,8 @@ constexpr int kPatience = 8;
 constexpr int kPatienceWithSlow = 4;
 // A node that has nothing looks so often whether payloads still come.
 constexpr uint32_t kLooksWithSlow = 25;
+// Of a stream that had nothing to deliver, and so was not stuck.
+constexpr Seq kNotLagging{UINT64_MAX};
 
 // How many times as long as the first answer the others may take. Where the way here
 // is thin, they come one after the other.
@@ -140,6 +142,9 @@ void Transfer::Look(const Store& store, const Streams& streams,
   if (!has_seen_ || was_long_ago) {
     has_seen_ = true;
     seen_ = std::move(own);
+    for (size_t i = 0; i < seen_.size(); ++i) {
+      if (seen_[i] == furthest[i]) seen_[i] = kNotLagging;
+    }
     seen_at_ = now_;
   }
   // Mostly the streams settle what is in doubt.

@@ -260,8 +260,8 @@ class Transfer {
   uint32_t rounds_ = 0;
   Floors floors_;
   Timestamp named_;
-  // The own watermarks when it last looked whether they move, if it has since it
-  // began to watch, and when that was.
+  // The own watermarks of the streams that lagged at the last check for progress, if there
+  // has been one since it began to watch, and when that was.
   bool has_seen_ = false;
   Floor seen_;
   Time seen_at_;

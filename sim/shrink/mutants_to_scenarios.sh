@@ -34,7 +34,6 @@ failures() {
   ordered_* | membership_believes_one_* | membership_places_*) mode=(--mode=ordered) ;;
   budget_*) mode=(--mode=ordered --patient) ;;
   flow_ignores_peers_disks) mode=(--mode=bracha --overload) ;;
-  skip_hides_own_deliveries) mode=(--mode=broadcast --overload) ;;
   flow_*) mode=(--mode=raft --overload) ;;
   membership_*) mode=(--mode=raft) ;;
   service_cut_off_* | service_waits_for_*) mode=(--mode=ordered --etcd) ;;
