@@ -20,9 +20,9 @@ namespace {
 constexpr uint32_t kBackoffMax = 12;
 constexpr Duration kBackoffDecay = 10 * kSecond;
 constexpr Duration kTimeoutMax = 60 * kSecond;
-// A commit may take this many local fsyncs, up to this many election timeouts.
-constexpr int kSyncsAllowed = 4;
-constexpr int kSlowDiskMax = 30;
+// A commit may take this many round trips and local fsyncs, up to this many election timeouts.
+constexpr int kLatenciesAllowed = 4;
+constexpr int kSlowClusterMax = 30;
 // It may wait for this many large entries, up to this many election timeouts.
 constexpr int kEntriesAllowed = 3;
 constexpr int kLargeEntriesMax = 4;
@@ -41,7 +41,7 @@ Duration LeaderMonitor::Timeout() const {
   return std::min(least << backoff_, std::max(least, kTimeoutMax));
 }
 
-Duration LeaderMonitor::UsualLatency(NodeId leader) const {
+Duration LeaderMonitor::UsualRoundTrip(NodeId leader) const {
   // The leader can delay its pings, and so can f − 1 accomplices.
   std::array<Duration, kNodesMax> trips{};
   size_t count = 0;
@@ -50,7 +50,7 @@ Duration LeaderMonitor::UsualLatency(NodeId leader) const {
   }
   const auto usual = trips.begin() + std::max(node_.quorums().faults - 1, 0);
   std::sort(trips.begin(), trips.begin() + count, std::greater<>());
-  return *usual + pace_.sync();
+  return *usual;
 }
 
 Time LeaderMonitor::OwnPendingSince() const {
@@ -114,10 +114,13 @@ Time LeaderMonitor::TimeoutAt() const {
 
 Duration LeaderMonitor::TimeoutWith(Duration sync) const {
   const Duration least = node_.config.raft.election_timeout;
-  // Where disks are slow, a view change only adds to the delay. But a node whose
+  // Where disks are slow or voters distant, a view change only adds to the delay. But a node whose
   // own disk hangs must still help to depose a faulty leader.
-  const Duration syncs = std::min(kSyncsAllowed * sync, kSlowDiskMax * least);
-  return std::max({Timeout(), syncs, LargeEntriesTimeout()});
+  // A longer round trip is that of a pause or a jam, and says nothing about the distance.
+  const Duration round_trip = std::min(UsualRoundTrip(node_.leader()), least);
+  const Duration commit = std::min(kLatenciesAllowed * (round_trip + sync),
+                                   kSlowClusterMax * least);
+  return std::max({Timeout(), commit, LargeEntriesTimeout()});
 }
 
 Duration LeaderMonitor::LargeEntriesTimeout() const {

@@ -4,7 +4,7 @@
 // A voter suspects the leader of its view, and broadcasts GIVE_UP, when
 //   1. work has been pending for Timeout() without a commit, or one proposal has
 //      been pending that long while others commit (censorship), or a quorum has
-//      waited that long for the view to start; a slow local disk or large entries extend this,
+//      waited that long for the view to start; distance, a slow disk or large entries extend this,
 //      and a proposal's timer stands still while a short queue commits ahead of it;
 //   2. the link to the leader closes, or is down as the view is entered;
 //   3. the leader equivocates or orders an invalid entry, or a committed log
@@ -86,12 +86,14 @@ class LeaderMonitor {
   Time installed_at() const { return installed_at_; }
   Time waiting_since() const { return waiting_since_; }
   Duration Timeout() const;
-  // The same, or more while the local disk is slow or entries are large.
+  // The same, or more while the local disk is slow, voters are distant or entries are large.
   Duration ExtendedTimeout() const { return TimeoutWith(pace_.sync()); }
   // What the largest recent entry extends it to.
   Duration LargeEntriesTimeout() const;
   // A round trip and an fsync, measured so that `leader` cannot inflate them.
-  Duration UsualLatency(NodeId leader) const;
+  Duration UsualLatency(NodeId leader) const {
+    return UsualRoundTrip(leader) + pace_.sync();
+  }
   // Since when the oldest own or forwarded proposal is pending, or kNever.
   Time ProposalPendingSince() const;
   Time NextDeadline() const;
@@ -181,6 +183,7 @@ class LeaderMonitor {
   void EndTransferIfDone();
   void JoinTransfer();
   bool IsWorkPending() const;
+  Duration UsualRoundTrip(NodeId leader) const;
   Duration TimeoutWith(Duration sync) const;
   Time TimerStart() const;
   Time TimeoutAt() const;

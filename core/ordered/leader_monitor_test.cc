@@ -118,6 +118,17 @@ TEST_F(LeaderMonitorTest, OnlyAShortQueueThatDrainsAtAFixedRateExcusesALeader) {
   EXPECT_TRUE(is_slow(300'000, 400 * kMillisecond));
 }
 
+TEST_F(LeaderMonitorTest, DistanceExtendsTheTimeoutButTheLeaderCannotFakeIt) {
+  const Duration timeout = monitor_.Timeout();
+  node_.peers.NoteRoundTrip(node_.leader(), timeout);
+  EXPECT_EQ(monitor_.ExtendedTimeout(), timeout);
+  for (const Duration trip : {timeout / 2, timeout, 100 * timeout}) {
+    for (const NodeId other : node_.OtherVoters())
+      node_.peers.NoteRoundTrip(other, trip);
+    EXPECT_EQ(monitor_.ExtendedTimeout(), 4 * std::min(trip, timeout));
+  }
+}
+
 TEST_F(LeaderMonitorTest, OnlyRecentLargeEntriesThatEarnTimeExtendTheTimeout) {
   const Duration timeout = monitor_.Timeout();
   const auto timeout_after = [&](size_t bytes, bool earns_time) {
