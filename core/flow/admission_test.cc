@@ -256,6 +256,19 @@ TEST_F(AdmissionTest, AnIdleDistantWindowGrowsBeyondOneLargestWrite) {
   }
 }
 
+TEST_F(AdmissionTest, AWindowOfFewWritesGrowsWhileOneMoreWouldCommitInTime) {
+  time_per_byte_ = 100;
+  for (const int delay_ms : {2'200, 2'400, 2'600}) {
+    delay_ = delay_ms * kMillisecond;
+    OfferAtEachNode(0);
+    Run(60 * kSecond);
+    clients_ = {{.bytes = 700'000, .per_second = 3}};
+    Run(40 * kSecond);
+    Run(20 * kSecond);
+    EXPECT_EQ(clients_[0].tally.refused, 0) << delay_ms;
+  }
+}
+
 // As when the nearest quorum's voters answer pings, but one of them does not vote.
 TEST_F(AdmissionTest, ALightLoadIsServedWhereverInItsRangeTheBaselineIs) {
   constexpr Duration kFar = 500 * kMillisecond;

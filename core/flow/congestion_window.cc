@@ -45,7 +45,9 @@ void CongestionWindow::SetCluster(const LatencyRange& range, int members) {
   const Duration latency = baseline();
   // A queue must not make writes time out.
   const Duration most = std::clamp(latency / 8 * 9, timeout_ / 3 * 2, timeout_);
-  allowed_ = std::max(target_, std::min(2 * latency, most));
+  // The baseline lacks the time that each hop takes for the bytes of a round.
+  const Duration hops = std::min(latency, target_);
+  allowed_ = std::max(target_, std::min(2 * latency + hops, most));
 }
 
 // A burst usually reaches all nodes at once, so they share the target.
@@ -55,18 +57,20 @@ size_t CongestionWindow::IdleBytes() const {
   return static_cast<size_t>(time / time_per_byte_);
 }
 
+// Further writes add only to the part of the latency that exceeds the baseline.
+size_t CongestionWindow::BytesWithin(Duration time, Round round) const {
+  round.latency -= baseline();
+  return Scaled(round, std::max<Duration>(time - baseline(), 0),
+                /*factor_max=*/2);
+}
+
 // With one write in flight, each hop would wait for the whole of it, and leave the others idle.
 size_t CongestionWindow::BytesForLargeWrites(const Round& round) const {
   const Duration transfer =
       static_cast<Duration>(round.write_bytes) * time_per_byte_;
   const Duration time =
       std::max(allowed_, std::min(allowed_ + transfer, timeout_ / 2));
-  // A second write adds only to the part of the latency that exceeds the baseline.
-  Round beyond = round;
-  beyond.latency -= baseline();
-  return std::min(2 * round.write_bytes,
-                  Scaled(beyond, std::max<Duration>(time - baseline(), 0),
-                         /*factor_max=*/2));
+  return std::min(2 * round.write_bytes, BytesWithin(time, round));
 }
 
 void CongestionWindow::SetBytes(size_t bytes) {
@@ -92,9 +96,12 @@ void CongestionWindow::NoteRound(const Round& round, Time now) {
     wanted = std::max(
         wanted, std::min(bytes_, Scaled(round, allowed_, /*factor_max=*/0.8)));
   } else {
+    // A round fills its window only with whole writes, so a smaller step would be none.
+    const size_t one_more = std::min(round.own_bytes + round.write_bytes,
+                                     BytesWithin(allowed_, round));
+    const size_t scaled = Scaled(round, allowed_, /*factor_max=*/2);
     // The constant makes the windows of competing nodes converge.
-    wanted = std::max(
-        wanted, Scaled(round, allowed_, /*factor_max=*/2) + kBytesMin / 2);
+    wanted = std::max(wanted, std::max(scaled, one_more) + kBytesMin / 2);
     if (!round.is_limited) NoteSilence(now);
     if (!round.is_limited && wanted <= bytes_) return;
     wanted = std::max(wanted, bytes_);

@@ -45,6 +45,7 @@ class CongestionWindow {
  private:
   Duration baseline() const;
   size_t IdleBytes() const;
+  size_t BytesWithin(Duration time, Round round) const;
   size_t BytesForLargeWrites(const Round& round) const;
   void SetBytes(size_t bytes);
 
