@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """What the documents name exists: links with their headings, paths, and functions of files.
 
 A path is what stands in backticks, has a slash and could be a file's name. `path: Function` names a

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """The project's rules of style and layering, as a test over the tree.
 
 A rule is a function from a file to the violations in it: (line, message) pairs. style_test.py shows

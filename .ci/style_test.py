@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Every rule of style.py fails on what it forbids, and on nothing else."""
 
 import sys

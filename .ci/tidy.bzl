@@ -23,9 +23,12 @@ def _files(rule):
     return files
 
 def _command(path, header):
+    flags = ["-xc++"]
+    if path == "sim/campaign/results_file.cc":
+        flags.append("-fdelayed-template-parsing")  # For RapidJSON, as in .bazelrc.
     if path in _UNLINTED:
-        return ["clang++", "-fsyntax-only", "-xc++", path]
-    return ["clang-tidy", "--quiet", "--header-filter=" + header, path, "--", "-xc++"]
+        return ["clang++-22", "-fsyntax-only"] + flags + [path]
+    return ["clang-tidy-22", "--quiet", "--header-filter=" + header, path, "--"] + flags
 
 def _flags(ctx):
     escaped = getattr(ctx.rule.attr, "local_defines", [])

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """The table of models and the configurations agree, and tlc.py tells when TLC does not."""
 
 import os

@@ -17,7 +17,7 @@ exports_files(["tlc.jar", "status"], visibility = ["//visibility:public"])
 def _fetch(ctx):
     """Puts tlc.jar into the repository; returns the reason why that failed, or ""."""
     if not ctx.which("java"):
-        return "there is no java on this machine (Debian: apt install default-jre-headless)"
+        return "there is no java on this machine; install JDK 25"
     given = ctx.os.environ.get("DISTDB_TLC_JAR")
     if given:
         found = ctx.execute(["cp", given, "tlc.jar"])

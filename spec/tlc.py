@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Checks one model configuration of spec/ with TLC, against what spec/models.csv expects.
 
     tlc MODEL [--workers=N]    TLC's own output, then one line with the result

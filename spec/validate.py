@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Are these runs allowed by the specification? Checks traces (spec/TRACES.md) with TLC.
 
     validate [--mode=bracha|raft|ordered] FILE.ndjson | DIR | - ...
@@ -39,7 +39,7 @@ def why_absent():
     if status != 'present':
         return f'TLC is unavailable: {status}; fix that, then run `./bazelw sync --configure`'
     if READER.stat().st_size == 0:
-        return 'javac is not installed (Debian: apt install default-jdk-headless)'
+        return 'javac is not installed; install JDK 25'
     return ''
 
 

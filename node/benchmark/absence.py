@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Measures how fast a node catches up: four real nodes in mode bracha, in three rounds.
 
   ./bazelw run //node/benchmark:absence -- [--keys=1000000] [--gib=3]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """For how long a membership change pauses the writes of a bracha cluster.
 
 Four nodes with TLS hold --keys values of 100 bytes. One client writes at node 1 in a closed loop,

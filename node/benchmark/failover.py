@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Measures how long writes stall when the leader fails, over many rounds with real nodes.
 
   ./bazelw run //node/benchmark:failover -- [--mode=raft] [--times=100] [--election_timeout=500ms]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Measures a node's memory per idle client, and read latency while another client misbehaves.
 
   ./bazelw run //node/benchmark:idle_clients -- [--clients=10000] [--seconds=10]
@@ -15,7 +15,6 @@ for a CPU: on a busy machine, that dominates the latencies.
 """
 
 import argparse
-import contextlib
 import multiprocessing
 import os
 import re
@@ -98,8 +97,7 @@ def idle_cost(program: str, clients: int, with_tls: bool) -> float:
         process = start(cluster)
         if cluster.tls is not None:
             # What clients begin with, unless their system says otherwise.
-            with contextlib.suppress(ssl.SSLError):  # Python 3.11 cannot select this curve.
-                cluster.tls.set_ecdh_curve('X25519')
+            cluster.tls.set_groups('X25519')
         idle: list[socket.socket] = []
         before = 0
         while len(idle) < clients:

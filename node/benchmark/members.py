@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Reconfigures a cluster under load, and checks that its clients are not affected.
 
   ./bazelw run //node/benchmark:members -- [--mode=ordered] [--plant=loss] [--distdb=PROGRAM]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Measures what observers add to the cost of a write, and the latency of requests at an observer.
 
   ./bazelw run //node/benchmark:observers -- [--observers=8] [--distdb=PROGRAM]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Offers etcd and distdb more puts than they can serve, and checks distdb's targets.
 
   ./bazelw run //node/benchmark:overload -- --results=FILE.jsonl --chart=FILE.svg

@@ -31,9 +31,9 @@ def build_generator() -> None:
     (CACHE / 'load').unlink(missing_ok=True)
     for path, text in sources.items():
         path.write_bytes(text)
-    (CACHE / 'go.mod').write_text('module load\ngo 1.26\nrequire golang.org/x/net v0.64.0\n')
+    (CACHE / 'go.mod').write_text('module load\ngo 1.27\nrequire golang.org/x/net v0.65.0\n')
     if subprocess.run(['go', 'build', '-mod=mod'], cwd=CACHE).returncode:
-        raise SystemExit('the load generator failed to build; it needs Go 1.26')
+        raise SystemExit('the load generator failed to build; it needs Go 1.27')
 
 
 def put_at_once(url: str, count: int, size: int) -> tuple[int, float]:

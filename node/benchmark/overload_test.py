@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """The overload benchmark evaluates its events, and marks exactly the missed targets."""
 
 import dataclasses

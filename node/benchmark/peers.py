@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Compares the throughput and latency of durable writes in distdb, Redis and etcd.
 
   ./bazelw run //node/benchmark:peers -- [--rounds=5] [--seconds=2] [--syscalls] [--round_trip_ms=1]
@@ -129,7 +129,7 @@ def build(package, version, directory):
         raise Missing('building etcd needs Go: apt-get install golang')
     print(f'building {package} {version} in {directory} ...', file=sys.stderr)
     directory.mkdir(parents=True, exist_ok=True)
-    (directory / 'go.mod').write_text('module peers\n\ngo 1.24\n')
+    (directory / 'go.mod').write_text('module peers\n\ngo 1.27\n')
     for words in (('get', '-tool', f'{package}@{version}'), ('build', '-o', program, package)):
         done = subprocess.run(['go', *words], cwd=directory, capture_output=True, text=True)
         if done.returncode != 0:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """A comparison that leaves out a system does not pass."""
 
 import subprocess

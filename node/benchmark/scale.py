@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Runs the load of the largest Kubernetes clusters against etcd and modes raft and ordered.
 
   ./bazelw run //node/benchmark:scale -- [--objects=150000] [--size=4096] [--chart=FILE.svg]
@@ -89,11 +89,11 @@ def build(cache: Path) -> None:
     cache.mkdir(parents=True, exist_ok=True)
     shutil.copyfile(Path(__file__).resolve().with_name('scale.go'), cache / 'main.go')
     server = 'go.etcd.io/etcd/server/v3'
-    (cache / 'go.mod').write_text(f'module scale\ngo 1.26\nrequire {server} {ETCD_VERSION}\n')
+    (cache / 'go.mod').write_text(f'module scale\ngo 1.27\nrequire {server} {ETCD_VERSION}\n')
     print(f'building in {cache} ...', file=sys.stderr)
     for name, package in ('load', '.'), ('etcd', server):
         if subprocess.run(['go', 'build', '-mod=mod', '-o', name, package], cwd=cache).returncode:
-            raise SystemExit(f'{name} failed to build; it needs Go 1.26')
+            raise SystemExit(f'{name} failed to build; it needs Go 1.27')
 
 
 def longest_iteration(servers: Servers) -> dict[str, float]:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Measures the cost of slow links between machines, with real nodes in network namespaces.
 
   ./bazelw run //node/benchmark:slow_links -- [--mode=raft] [--mbit=1,16,100] [--ms=5,50,200]

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Replicated users at real nodes, through etcd's JSON API and Redis's protocol."""
 
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """A backup or restore succeeds only with what it has checked, and each waiver covers one check."""
 
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Runs up to 18 attacks by one Byzantine voter of four, while a client works through two endpoints.
 
 The Byzantine voter is //node/testing:lying_node, with a real voter's key. It is made the leader

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Real nodes with an operator's certificate files, and with the CA that `distdb init` creates."""
 
 import http.client
@@ -14,8 +14,12 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
-import grpc
+import python_packages
 from endpoint_cluster import PATIENCE, EndpointCluster, wait_for
+
+python_packages.use()
+
+import grpc  # noqa: E402
 
 RANGE = '{"key": "aw=="}'
 RSA = ['genrsa', '-traditional']  # PKCS #1, as kubeadm writes it.

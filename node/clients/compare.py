@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Sends the same random requests to etcd and to distdb, and compares all responses.
 
   ./bazelw run //node/clients:compare -- --etcd=PROGRAM [--requests=100000] [--seed=7]
@@ -28,7 +28,7 @@ from typing import NamedTuple
 
 import python_packages
 
-python_packages.need({'grpc': 'grpcio', 'google.protobuf': 'protobuf'})
+python_packages.use()
 
 import grpc  # noqa: E402
 from compare_draw import draw  # noqa: E402

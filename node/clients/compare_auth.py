@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Sends the same random requests of the Auth API to etcd and to distdb, and compares the responses.
 
   ./bazelw run //node/clients:compare_auth -- --etcd=PROGRAM [--requests=20000] [--seed=7]
@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 
 import python_packages
 
-python_packages.need({'grpc': 'grpcio', 'google.protobuf': 'protobuf'})
+python_packages.use()
 
 import grpc  # noqa: E402
 from compare_session import OPTIONS  # noqa: E402

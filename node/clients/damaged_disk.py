@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Corrupts a value on one member's disk and reads it from every member, in etcd and in distdb.
 
   ./bazelw run //node/clients:damaged_disk -- --etcd=PROGRAM [--picture=FILE.svg]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """`distdb serve --dev` serves a bare etcdctl and redis-cli, in a network namespace of its own."""
 
 import os

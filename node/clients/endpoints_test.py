@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Real nodes with TLS and passwords, from an earlier release's data to endpoints and grants."""
 
 import base64

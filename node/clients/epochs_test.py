@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """`distdb members` on real clusters in modes bracha and broadcast."""
 
 import os

@@ -33,13 +33,11 @@ def load() -> Callable[[str], MessageClass]:
     files = descriptor_pb2.FileDescriptorSet()
     files.ParseFromString(DESCRIPTIONS.read_bytes())
     for file in files.file:
-        pool.Add(file) if hasattr(pool, 'Add') else pool.AddSerializedFile(file.SerializeToString())
+        pool.Add(file)
 
     def find(name: str) -> MessageClass:
         described = pool.FindMessageTypeByName(f'{PACKAGE}.{name}')
-        if hasattr(message_factory, 'GetMessageClass'):
-            return message_factory.GetMessageClass(described)
-        return message_factory.MessageFactory(pool).GetPrototype(described)
+        return message_factory.GetMessageClass(described)
     return find
 
 
@@ -79,7 +77,7 @@ def change_numbers(message: Message, change: Callable[[str, int], int]) -> None:
     """Gives each revision and lease in the message, however deep, a new number."""
     for field, value in message.ListFields():
         if field.message_type is not None:
-            for part in (value if hasattr(value, 'append') or hasattr(value, 'add') else [value]):
+            for part in (value if field.is_repeated else [value]):
                 change_numbers(part, change)
         elif field.name in REVISIONS or field.name in LEASES:
             changed = change(field.name, value)

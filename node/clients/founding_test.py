@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """A cluster is founded once, whatever disks it loses, and its removed machines get nothing."""
 
 import contextlib

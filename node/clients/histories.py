@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Checks that a cluster keeps etcd's consistency guarantees while faults are injected.
 
   ./bazelw run //node/clients:histories [-- --seconds=60 --nodes=3 --seed=7]
@@ -25,7 +25,7 @@ from typing import Any
 
 import python_packages
 
-python_packages.need({'grpc': 'grpcio', 'google.protobuf': 'protobuf'})
+python_packages.use()
 
 import grpc  # noqa: E402
 from compare_session import OPTIONS  # noqa: E402

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """A history that is right, and what is found when any part of it is wrong."""
 
 import sys

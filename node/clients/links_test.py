@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Real nodes whose links are cut or attacked."""
 
 import contextlib

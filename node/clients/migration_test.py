@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Snapshots from real etcd into distdb and back, compared field by field.
 
 ETCD and ETCDUTL name the programs of another release than Debian's."""

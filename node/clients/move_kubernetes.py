@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Moves a running Kubernetes control plane from etcd to distdb and back, as MIGRATION.md says.
 
   ./bazelw run //node/clients:move_kubernetes [-- --etcd=PROGRAM --etcdutl=PROGRAM --programs=DIR]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """A cluster whose log names its members moves to new addresses, and the commands follow it."""
 
 import subprocess

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Makes each call as each kind of user, to etcd and to distdb, and compares who is permitted.
 
   ./bazelw run //node/clients:permissions -- --etcd=PROGRAM

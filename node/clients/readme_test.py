@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """The README names every library that is tried, and no other, and every program is tried."""
 
 import re

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Real nodes on a bad day: full memory, damaged logs, restores that cannot fit, dead endpoints."""
 
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """What clusters of earlier releases have stored opens whole, before and after `distdb upgrade`.
 
 `released_data_test.py --store RELEASE PROGRAM` wrote each archive, with that release's program.

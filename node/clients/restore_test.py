@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Clients see a restore whole or not at all, wherever the command is killed."""
 
 import base64

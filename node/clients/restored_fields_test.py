@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """A restore keeps every field of every kind of key, on generated stores."""
 
 import base64

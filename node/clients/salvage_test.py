@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """`distdb backup --data_dir` and `--skip_damaged` save what is intact, and name the rest.
 
 With DISTDB_EVERY_RECORD=1 it damages every record in turn, instead of the last two of each kind.

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """A node works under the system call filter of distdb.service, which kills it for any other call.
 
 With `--filter nowait|blocking COMMAND...` this file runs COMMAND under that filter.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """`init` and `check` warn of sizes that contradict each other, and accept them."""
 
 import subprocess

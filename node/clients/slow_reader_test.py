@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Responses that lose their revision, and together are far larger than `memory_max`."""
 
 import base64

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Tests Redis client libraries, tools built on them, and etcd clients against a four-node cluster.
 
   ./bazelw run //node/clients:try [-- --only=redis-py,go-redis]

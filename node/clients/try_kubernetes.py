@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Runs a Kubernetes control plane (API server, controller manager and scheduler) on distdb, and
 tests it with the operations of a typical cluster.
 

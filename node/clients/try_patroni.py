@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Partitions the node that a real Patroni uses. Its PostgreSQL primary must keep taking writes.
 
   ./bazelw run //node/clients:patroni -- [--mode=raft] [--etcd=PROGRAM]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Runs the `sh` blocks of TUTORIAL.md, and waits for the lines of its `text` blocks."""
 
 import re

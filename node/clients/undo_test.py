@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """`distdb undo` against real nodes, as etcd's JSON API and a watcher see it."""
 
 import base64

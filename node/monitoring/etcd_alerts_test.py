@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """A real Prometheus scrapes real nodes, and alerts on the metrics that have etcd's names.
 
 The rules ask what etcd's standard ones ask, over seconds instead of minutes. Without Prometheus or
@@ -21,12 +21,12 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, os.path.abspath('node/clients'))
+import python_packages  # noqa: E402
 from endpoint_cluster import PATIENCE, EndpointCluster, wait_for  # noqa: E402
 
-try:
-    import grpc
-except ImportError:
-    grpc = None
+python_packages.use()
+
+import grpc  # noqa: E402
 
 PUT = '/etcdserverpb.KV/Put'
 RULES = {
@@ -250,6 +250,6 @@ class EtcdAlertsTest(unittest.TestCase):
 
 
 if __name__ == '__main__':
-    if grpc is None or not (shutil.which('prometheus') and shutil.which('promtool')):
-        sys.exit('install prometheus and python3-grpcio')
+    if not (shutil.which('prometheus') and shutil.which('promtool')):
+        sys.exit('install prometheus')
     unittest.main()

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """The HTTP port of a node that other machines reach: in the clear, and with TLS.
 
 The node is one of a closed cluster, as `distdb init --hosts` makes it. It runs in a network

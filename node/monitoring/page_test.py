@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """The page of a real node in headless Chromium, while another node is killed.
 
 Where there is no Chromium it says so and passes.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """What Prometheus reads, judged by its own promtool (Debian's package prometheus).
 
 Where there is none it says so and passes.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Generates the manual's pictures of real nodes: `./bazelw run //node/monitoring:pictures`.
 
 page.png is the status dashboard of a node under load while another node is down; terminal.svg is a

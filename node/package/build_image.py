@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Makes the container image: an OCI archive, with the manifest of a Docker archive beside it.
 
   build_image.py ARCHIVE VERSION_FILE DISTDB SIM
@@ -58,7 +58,9 @@ def tar_of(tree: Tree) -> bytes:
 
 def libraries_of(program: str) -> set[str]:
     """With the dynamic loader."""
-    listing = output_of('ldd', program)
+    # Debian's own, also where a newer compiler's runtime comes first.
+    multiarch = output_of('gcc', '-print-multiarch').strip()
+    listing = output_of('env', f'LD_LIBRARY_PATH=/lib/{multiarch}', 'ldd', program)
     found = set(re.findall(r'(/\S+) \(0x', listing))
     if not found or 'not found' in listing:
         raise SystemExit(f'build_image: ldd cannot resolve the libraries of {program}; '

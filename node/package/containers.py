@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Runs an `ordered` cluster of four, and the pods of the fuzz Job, from the image with runc.
 
   containers.py ARCHIVE

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """What the image holds, and that its programs run with its libraries alone. It needs no root.
 
   image_test.py DISTDB SIM

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Runs the manifests of `distdb init --kubernetes`, playing the kubelet.
 
 Each pod gets a network namespace, a root directory without the cluster's files, its Secret as a
@@ -26,7 +26,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import yaml
+sys.path.insert(0, os.path.abspath('node/clients'))
+import python_packages  # noqa: E402
+
+python_packages.use()
+
+import yaml  # noqa: E402
 
 DISTDB = os.path.realpath('node/distdb')
 INSIDE = 'DISTDB_IN_NAMESPACE'

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """The simulator replaces each function of libc by which the node could reach the real machine."""
 
 import re

@@ -74,13 +74,11 @@ void Puppet::Step(Time now, Event event) {
 void Puppet::Write(Time now, size_t face, uint64_t request) {
   constexpr uint64_t kBeyondHonestRequests = 9'000;
   const Mode mode = replica_->config().mode;
-  Command command =
-      DeclarationOf(mode) != nullptr
-          ? Command(Call{
-                RowOf(mode).clients->draw(kBeyondHonestRequests + request, 0)})
-          : Command(distdb::Write{
-                {{.key = "k0",
-                  .value = absl::StrCat("twin-", face, "-", request - 1)}}});
+  Command command = distdb::Write{
+      {{.key = "k0", .value = absl::StrCat("twin-", face, "-", request - 1)}}};
+  if (DeclarationOf(mode) != nullptr)
+    command =
+        Call{RowOf(mode).clients->draw(kBeyondHonestRequests + request, 0)};
   Step(now, Request{.client = ClientId(1),
                     .request = RequestId(request),
                     .command = std::move(command)});

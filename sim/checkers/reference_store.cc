@@ -56,6 +56,11 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
     return PlainFits(batch.configuration, batch.origin, transaction, keys_,
                      revisions_);
   };
+  const auto put_fits = [&](const PlainMutation& put) {
+    return fits({{},
+                 {{OperationKind::kSet, std::string(put.key),
+                   std::string(put.value)}}});
+  };
   auto next = batch.transactions.begin();
   for (size_t i = 0; i <= batch.mutations.size(); ++i) {
     for (; next != batch.transactions.end() && next->place == i; ++next) {
@@ -76,10 +81,7 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
     existed.push_back(FindKey(key) != nullptr);
     if (mutation.deletes) {
       if (keys_.erase(key) > 0) revisions_.HasDeleted(key);
-    } else if (batch.configuration == nullptr ||
-               fits({{},
-                     {{OperationKind::kSet, key,
-                       std::string(mutation.value)}}})) {
+    } else if (batch.configuration == nullptr || put_fits(mutation)) {
       PlainKey& put = keys_[key];
       put.value = std::string(mutation.value);
       put.version = position;

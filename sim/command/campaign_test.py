@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Campaigns as a CI system meets them: sharded, stopped, resumed and merged."""
 
 import json

@@ -6,7 +6,7 @@
 //
 // SHAPE is what shapes a run in all commands of sim, such as --mutant=NAME. The
 // flags of libFuzzer have a single dash (-help=1 lists them). It needs clang and
-// libclang-rt-14-dev. As soon as a property breaks, it ends with a file crash-…:
+// libclang-rt-22-dev. As soon as a property breaks, it ends with a file crash-…:
 //
 //   mkdir found
 //   ./bazelw run --config=libfuzzer //sim/command:fuzz_bytes --

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """`fuzz --report=FILE.html` as a person meets it: the page says what the command printed."""
 
 import html.parser

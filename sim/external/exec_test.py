@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """`sim --exec`, as its user sees it.
 
   exec_test.py SIM BRACHA_PY TEST_NODE_PY

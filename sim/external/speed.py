@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/env python3.15
 """Compares the simulator's own CPU time per event with that of a bare round trip over pipes.
 
   speed.py SIMULATOR COMMAND SEEDS

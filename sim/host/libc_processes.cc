@@ -240,8 +240,10 @@ void abort() noexcept {
 
 // libstdc++ and Abseil ask the processor instead of libc. These take the place of their functions.
 
-std::random_device::result_type std::random_device::_M_getval() {
-  result_type bits = 0;
+// std::random_device::_M_getval, whose object file the linker needs for its other functions.
+extern "C" std::random_device::result_type
+__wrap__ZNSt13random_device9_M_getvalEv(std::random_device*) {
+  std::random_device::result_type bits = 0;
   getentropy(&bits, sizeof(bits));
   return bits;
 }

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Which conditions guards.py takes for guards."""
 
 import unittest

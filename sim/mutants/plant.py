@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Writes the mutants of this directory's .diff files into copies of source files.
 
 plant.py copy [DIFF...] -- [PATH SOURCE COPY]...   PATH is the file's name in the .diff files

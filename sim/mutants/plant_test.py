@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """What plant.py makes of a table, and what it refuses."""
 
 import subprocess

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Renews the `seed:` lines of the mutants of both simulators.
 
 A seed that still kills its mutant stays. Any other is replaced as soon as the search finds one, so

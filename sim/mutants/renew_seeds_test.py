@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """renew_seeds.py on tables of its own. //sim also stands in for //node/sim, which has its fuzz."""
 
 import contextlib

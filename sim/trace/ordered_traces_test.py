@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """spec/TraceOrdered.tla accepts the runs of mode ordered, and rejects those of its mutants."""
 
 import json

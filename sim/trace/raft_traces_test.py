@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """spec/TraceRaft.tla allows what the simulator's runs do, and refuses those of planted bugs."""
 
 import functools

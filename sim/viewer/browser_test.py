@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """The viewer's page in headless Chromium: it is opened from a file, clicked, stepped and searched.
 
 Where there is no Chromium it says so and passes.

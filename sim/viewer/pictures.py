@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """Makes the pictures that the README shows: `./bazelw run //sim/viewer:pictures`.
 
 Each is the viewer's picture of a scenario, of the whole run or of its beginning, as a PNG with few

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3.15
 """build.py PROGRAM: builds //node/sim with mutants, and saves it as PROGRAM.
 
 The mutants are those of this folder, and those of stored values.
