@@ -2,9 +2,9 @@
 //
 // It is delay-based, so it needs no knowledge of whether links, disks or processors are the
 // bottleneck. The caller times one write after another, and each is a *round*. The window follows
-// what the round's rate delivers within the allowed latency, which is the target or twice the
-// baseline. That is the lower end of the measured range (baseline.h). If a round is late although
-// the window cannot shrink, its latency becomes the baseline, but never beyond the range.
+// what the round's rate delivers within the allowed latency, which is the target or two to three
+// times the baseline. That is the lower end of the measured range (baseline.h). If a round is late
+// although the window cannot shrink, its latency becomes the baseline, but never beyond the range.
 //
 // A window that is not used returns to what the slowest cluster would commit in that time.
 

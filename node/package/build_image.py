@@ -70,12 +70,23 @@ def libraries_of(program: str) -> set[str]:
 
 def package_of(library: str) -> str:
     # A package may know a file by its path from before /lib became a link.
-    real = str(Path(library).resolve())
-    listing = output_of('dpkg-query', '--search', real, real.removeprefix('/usr'))
+    path = str(Path(library).parent.resolve() / Path(library).name)
+    listing = output_of('dpkg-query', '--search', library, path, path.removeprefix('/usr'))
     found = re.search(r'^([a-z0-9.+-]+)(:\w+)?: ', listing, re.MULTILINE)
     if not found:
         raise SystemExit(f'build_image: {library} belongs to no Debian package')
     return found[1]
+
+
+def content_of(library: str) -> bytes:
+    """As its package has it. A newer compiler may have pointed the link to its own runtime."""
+    listing = output_of('dpkg-query', '--listfiles', f'{package_of(library)}:{architecture()}')
+    files = [Path(line) for line in listing.splitlines()]
+    link = Path(library)
+    if link.resolve() in {file.parent.resolve() / file.name for file in files}:
+        return link.read_bytes()
+    return next(file for file in files if file.match(f'*/{link.parent.name}/{link.name}.*[0-9]')
+                ).read_bytes()
 
 
 def system_layer(programs: list[str]) -> Tree:
@@ -84,7 +95,7 @@ def system_layer(programs: list[str]) -> Tree:
     licences = [Path(f'/usr/share/doc/{package}/copyright')
                 for package in (*packages, *STATIC_PACKAGES)]
     licences += Path('/usr/share/common-licenses').iterdir()
-    tree = {library[1:]: Entry(Path(library).read_bytes(), 0o755) for library in libraries}
+    tree = {library[1:]: Entry(content_of(library), 0o755) for library in libraries}
     tree |= {str(file)[1:]: Entry(file.read_bytes()) for file in licences}
     # Vulnerability scanners find the libraries' versions by these two.
     tree['etc/os-release'] = Entry(Path('/etc/os-release').read_bytes())

@@ -15,9 +15,11 @@ OUTSIDE = re.compile(
     r'|pthread_(create|join|detach|once|cond_(signal|broadcast|\w*wait))|sem_\w+'
     r'|v?fork|exec\w+|posix_spawnp?|system|kill|getpid|[gs]etrlimit|waitpid|_Exit|abort'
     r'|pwrite|f(data)?sync|syncfs|sync_file_range|(posix_)?fallocate|ftruncate|flock|f?statv?fs'
-    r'|mincore|truncate|open(at)?|creat|rmdir|mkdir(at)?|(un)?link(at)?|remove|rename(at2?)?'
+    r'|mincore|truncate|f?open(at)?|creat|rmdir|mkdir(at)?|(un)?link(at)?|remove|rename(at2?)?'
     r')(64)?')
-UNREACHED = {'fork', 'waitpid'}  # Only `demo` starts processes.
+# Only `demo` starts processes. The node calls neither of the functions of std::filesystem that
+# need the last two, but their object file is linked as a whole.
+UNREACHED = {'fork', 'waitpid', 'sendfile', 'truncate'}
 
 
 def symbols(program, which):

@@ -77,7 +77,7 @@ int open(const char* path, int flags, ...) {
 }
 int __open_2(const char* path, int flags) { return open(path, flags, 0); }
 
-// The file streams of C++ open their files with this, and then use write and writev.
+// The file streams of C++ open their files with one of these, and then use write and writev.
 FILE* fopen64(const char* path, const char* mode) {
   DISTDB_SIMULATED(fopen64, path, mode);
   const int flags =
@@ -89,6 +89,8 @@ FILE* fopen64(const char* path, const char* mode) {
   });
   return file;
 }
+
+FILE* fopen(const char* path, const char* mode) { return fopen64(path, mode); }
 
 int mkostemp(char* pattern, int flags) {
   DISTDB_SIMULATED(mkostemp, pattern, flags);

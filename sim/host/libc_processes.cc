@@ -184,6 +184,13 @@ int pthread_cond_clockwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
                        host->self().machine.After(host->now(), length));
 }
 
+// A libstdc++ that was configured for an older glibc waits in this way.
+int pthread_cond_timedwait(pthread_cond_t* condition, pthread_mutex_t* mutex,
+                           const timespec* until) {
+  DISTDB_SIMULATED(pthread_cond_timedwait, condition, mutex, until);
+  return pthread_cond_clockwait(condition, mutex, CLOCK_REALTIME, until);
+}
+
 // Only one fiber runs at a time, and none waits while it holds such a lock. OpenSSL takes many.
 int pthread_rwlock_rdlock(pthread_rwlock_t* lock) noexcept {
   DISTDB_SIMULATED(pthread_rwlock_rdlock, lock);
