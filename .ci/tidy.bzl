@@ -36,6 +36,7 @@ def _flags(ctx):
     return defines + ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + [
         "-iquote.",
         "-iquote" + ctx.bin_dir.path,
+        "-includecstdint",  # As in .bazelrc.
         "-w",  # The compiler's own warnings are the build's affair.
         "-Xclang",
         "-analyzer-config",

@@ -202,8 +202,13 @@ class EtcdAlertsTest(unittest.TestCase):
         cluster.kill(3)
         cluster.kill(4)
         prometheus.wait_for(('NoLeader', 1), ('NoLeader', 2), ('NoLeader', 5))
-        self.assertEqual(endpoint.put('key'), 'UNAVAILABLE')
-        prometheus.wait_for(('ProposalsFail', 5), ('PeerUnreachable', 1))
+
+        def puts_fail_visibly() -> bool:
+            """On a busy machine the scrapes may miss the increase of a single failure."""
+            self.assertEqual(endpoint.put('key'), 'UNAVAILABLE')
+            return ('ProposalsFail', 5) in prometheus.firing()
+        wait_for('the alert of failed proposals', puts_fail_visibly)
+        prometheus.wait_for(('PeerUnreachable', 1))
         self.assertEqual(prometheus.query('max_over_time(ALERTS{alertname="Fragmented"}[1h])'), [])
 
     def test_a_raft_cluster_counts_what_its_clients_see(self) -> None:

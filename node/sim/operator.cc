@@ -149,7 +149,7 @@ const host::Process& Operator::Run(const Words& words, bool may_kill) {
     if (start == std::string::npos) continue;
     looked_at = start + sizeof(kStartNode) - 1;
     if (dice_.OneIn(2)) host_.Sleep(dice_.Within(4 * kSecond));
-    cluster_.Deploy(std::atoi(&command.output[looked_at]), *next_machine_,
+    cluster_.Deploy(std::stoi(command.output.substr(looked_at)), *next_machine_,
                     next_votes_);
   } while (command.is_alive() && host_.now() < deadline);
   host_.Kill(command);
