@@ -39,7 +39,7 @@ def why_absent():
     if status != 'present':
         return f'TLC is unavailable: {status}; fix that, then run `./bazelw sync --configure`'
     if READER.stat().st_size == 0:
-        return 'javac is not installed; install JDK 25'
+        return 'JDK 25 is not installed'
     return ''
 
 

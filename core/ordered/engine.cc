@@ -378,6 +378,7 @@ void Engine::HandlePeerDown(NodeId peer) {
 
 void Engine::HandleRoundTrip(NodeId peer, Duration time) {
   node_.peers.NoteRoundTrip(peer, time);
+  monitor_.NoteRoundTrip(peer, time);
 }
 
 void Engine::HandleTransit(const Transit& transit) {

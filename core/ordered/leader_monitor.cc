@@ -41,16 +41,33 @@ Duration LeaderMonitor::Timeout() const {
   return std::min(least << backoff_, std::max(least, kTimeoutMax));
 }
 
-Duration LeaderMonitor::UsualRoundTrip(NodeId leader) const {
+Duration LeaderMonitor::UsualOf(
+    NodeId leader, absl::FunctionRef<Duration(NodeId)> round_trip) const {
   // The leader can delay its pings, and so can f − 1 accomplices.
   std::array<Duration, kNodesMax> trips{};
   size_t count = 0;
   for (const NodeId other : node_.OtherVoters().Without(leader)) {
-    trips[count++] = node_.peers.WayTo(other).round_trip();
+    trips[count++] = round_trip(other);
   }
   const auto usual = trips.begin() + std::max(node_.quorums().faults - 1, 0);
   std::sort(trips.begin(), trips.begin() + count, std::greater<>());
   return *usual;
+}
+
+Duration LeaderMonitor::UsualLatency(NodeId leader) const {
+  const auto round_trip = [this](NodeId other) {
+    return node_.peers.WayTo(other).round_trip();
+  };
+  return UsualOf(leader, round_trip) + pace_.sync();
+}
+
+void LeaderMonitor::NoteRoundTrip(NodeId peer, Duration time) {
+  constexpr Duration kRiseShare = 8;
+  time = std::clamp<Duration>(time, 1, node_.config.raft.election_timeout);
+  Duration& distance = distances_[peer.value()];
+  distance = distance == 0
+                 ? time
+                 : std::min(time, distance + (time - distance) / kRiseShare);
 }
 
 Time LeaderMonitor::OwnPendingSince() const {
@@ -116,8 +133,9 @@ Duration LeaderMonitor::TimeoutWith(Duration sync) const {
   const Duration least = node_.config.raft.election_timeout;
   // Where disks are slow or voters distant, a view change only adds to the delay. But a node whose
   // own disk hangs must still help to depose a faulty leader.
-  // A longer round trip is that of a pause or a jam, and says nothing about the distance.
-  const Duration round_trip = std::min(UsualRoundTrip(node_.leader()), least);
+  const Duration round_trip = UsualOf(node_.leader(), [this](NodeId other) {
+    return distances_[other.value()];
+  });
   const Duration commit = std::min(kLatenciesAllowed * (round_trip + sync),
                                    kSlowClusterMax * least);
   return std::max({Timeout(), commit, LargeEntriesTimeout()});

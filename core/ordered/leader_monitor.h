@@ -39,6 +39,7 @@
 #include <map>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "core/effects.h"
 #include "core/fields.h"
 #include "core/ordered/messages.h"
@@ -74,7 +75,8 @@ class LeaderMonitor {
         messages_(messages),
         views_(*views),
         pace_(node.config.nodes),
-        requests_(static_cast<size_t>(node.config.nodes)) {}
+        requests_(static_cast<size_t>(node.config.nodes)),
+        distances_(static_cast<size_t>(node.config.nodes)) {}
 
   // The view whose leader this node suspects, or 0.
   View suspected_view() const { return suspected_view_; }
@@ -91,9 +93,8 @@ class LeaderMonitor {
   // What the largest recent entry extends it to.
   Duration LargeEntriesTimeout() const;
   // A round trip and an fsync, measured so that `leader` cannot inflate them.
-  Duration UsualLatency(NodeId leader) const {
-    return UsualRoundTrip(leader) + pace_.sync();
-  }
+  Duration UsualLatency(NodeId leader) const;
+  void NoteRoundTrip(NodeId peer, Duration time);
   // Since when the oldest own or forwarded proposal is pending, or kNever.
   Time ProposalPendingSince() const;
   Time NextDeadline() const;
@@ -153,8 +154,8 @@ class LeaderMonitor {
     archive(pace_, suspected_view_, ended_view_, InPlace{requests_},
             has_lost_leader_, is_timer_running_, waiting_since_, installed_at_,
             backoff_, backoff_changed_at_, transferee_, transfer_until_,
-            transfer_after_, has_timed_out_, insists_until_, forwarded_,
-            queue_);
+            transfer_after_, has_timed_out_, insists_until_, forwarded_, queue_,
+            InPlace{distances_});
   }
 
  private:
@@ -183,7 +184,8 @@ class LeaderMonitor {
   void EndTransferIfDone();
   void JoinTransfer();
   bool IsWorkPending() const;
-  Duration UsualRoundTrip(NodeId leader) const;
+  Duration UsualOf(NodeId leader,
+                   absl::FunctionRef<Duration(NodeId)> round_trip) const;
   Duration TimeoutWith(Duration sync) const;
   Time TimerStart() const;
   Time TimeoutAt() const;
@@ -206,6 +208,9 @@ class LeaderMonitor {
   View suspected_view_ = 0;
   View ended_view_ = 0;
   std::vector<PeerRequest> requests_;  // By node.
+  // By node, the round trip without pauses and jams: it falls at once, and rises slowly, up to an
+  // election timeout. 0: unknown.
+  std::vector<Duration> distances_;
   bool has_lost_leader_ = false;  // The link has closed since the last tick.
   bool is_timer_running_ = false;
   Time waiting_since_;

@@ -118,15 +118,23 @@ TEST_F(LeaderMonitorTest, OnlyAShortQueueThatDrainsAtAFixedRateExcusesALeader) {
   EXPECT_TRUE(is_slow(300'000, 400 * kMillisecond));
 }
 
-TEST_F(LeaderMonitorTest, DistanceExtendsTheTimeoutButTheLeaderCannotFakeIt) {
+TEST_F(LeaderMonitorTest,
+       DistanceExtendsTheTimeoutButNeitherAPauseNorTheLeaderDoes) {
   const Duration timeout = monitor_.Timeout();
-  node_.peers.NoteRoundTrip(node_.leader(), timeout);
+  const auto timeout_after = [this](int pings, Duration trip) {
+    for (int i = 0; i < pings; ++i) {
+      for (const NodeId other : node_.OtherVoters())
+        monitor_.NoteRoundTrip(other, trip);
+    }
+    return monitor_.ExtendedTimeout();
+  };
+  monitor_.NoteRoundTrip(node_.leader(), timeout);
   EXPECT_EQ(monitor_.ExtendedTimeout(), timeout);
-  for (const Duration trip : {timeout / 2, timeout, 100 * timeout}) {
-    for (const NodeId other : node_.OtherVoters())
-      node_.peers.NoteRoundTrip(other, trip);
-    EXPECT_EQ(monitor_.ExtendedTimeout(), 4 * std::min(trip, timeout));
-  }
+  EXPECT_EQ(timeout_after(1, timeout / 2), 2 * timeout);
+  EXPECT_EQ(timeout_after(1, kMillisecond), timeout);
+  EXPECT_EQ(timeout_after(2, 100 * timeout), timeout);
+  EXPECT_NEAR(timeout_after(200, 100 * timeout), 4 * timeout, kMillisecond);
+  EXPECT_EQ(timeout_after(1, kMillisecond), timeout);
 }
 
 TEST_F(LeaderMonitorTest, OnlyRecentLargeEntriesThatEarnTimeExtendTheTimeout) {

@@ -246,15 +246,16 @@ Applied ApplyLoop::ApplyUnordered(const Delivery& delivery) {
   const InstanceId& instance = delivery.instance;
   Store& store = uses_.store;
   const transfer::Doubts& doubts = uses_.recovery.transfer().doubts();
-  // A state transfer may have brought a delete before its delivery, and so hidden its result.
+  // A state transfer may have brought a delete, or a later write of this node, before its delivery.
+  // That hides its result.
   const auto is_done = [&](const MutationView& mutation) {
     if (mutation.kind != MutationKind::kDelete ||
         instance.origin != uses_.config.self)
       return false;
     const EntryPtr held = store.entries().Find(mutation.key);
-    return held != nullptr &&
-           held->version == Version{batch.timestamp, instance.origin,
-                                    instance.seq, held->version.index};
+    return held != nullptr && held->version.origin == instance.origin &&
+           held->version.seq >= instance.seq &&
+           held->version.timestamp >= batch.timestamp;
   };
   if (doubts.empty() && std::ranges::none_of(batch.mutations, is_done)) {
     return {.existed = IsAlone(uses_.config) ? store.ApplyAlone(instance, batch)

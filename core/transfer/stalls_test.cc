@@ -180,15 +180,18 @@ TEST(RestartedPeerTest, ItAnswersForTheSameFloorsAsBefore) {
 }
 
 // Node 3's disk is full from so many steps after the request until a state transfer has brought it
-// its own write.
-Reply WriteAtAFullDisk(MutationKind kind, int steps) {
+// its own writes. Returns the reply to the first.
+Reply WriteAtAFullDisk(const std::vector<MutationKind>& kinds, int steps) {
   testing::Cluster cluster(
       4, [](Config& config) { config.request_timeout = 60 * kSecond; });
   cluster.Put(0, "key", "v");
   cluster.Run();
-  cluster.Step(3, Request{ClientId(1), RequestId(1'000),
-                          Write{{{.kind = kind, .key = "key"}}}});
-  cluster.Tick(3);
+  RequestId request(1'000);
+  for (const MutationKind kind : kinds) {
+    cluster.Step(3, Request{ClientId(1), ++request,
+                            Write{{{.kind = kind, .key = "key"}}}});
+    cluster.Tick(3);
+  }
   for (int step = 0; step < steps; ++step) {
     for (int node = 0; node < 4; ++node) cluster.Sync(node);
     cluster.DeliverOne();
@@ -197,20 +200,24 @@ Reply WriteAtAFullDisk(MutationKind kind, int steps) {
   cluster.Run(10 * kSecond);
   cluster.EmptyDisk(3);
   cluster.Run();
-  EXPECT_EQ(cluster.replies(3).size(), 1u);
+  EXPECT_EQ(cluster.replies(3).size(), kinds.size());
   return cluster.replies(3).at(0);
 }
 
 TEST(FullDiskTest, ADeleteNeverReportsThatItsLiveKeyWasMissing) {
-  for (int steps = 0; steps < 40; ++steps) {
-    const Reply reply = WriteAtAFullDisk(MutationKind::kDelete, steps);
-    EXPECT_TRUE(reply.existed == 1 || !reply.status.ok()) << steps;
+  for (const size_t deletes : {1, 2, 3}) {
+    for (int steps = 0; steps < 40; ++steps) {
+      const Reply reply =
+          WriteAtAFullDisk(std::vector(deletes, MutationKind::kDelete), steps);
+      EXPECT_TRUE(reply.existed == 1 || !reply.status.ok())
+          << deletes << " deletes, " << steps << " steps";
+    }
   }
 }
 
 TEST(FullDiskTest, APutThatIsDeliveredAsATransferEndsIsAcknowledged) {
   for (int steps = 0; steps < 40; ++steps)
-    EXPECT_TRUE(WriteAtAFullDisk(MutationKind::kPut, steps).status.ok())
+    EXPECT_TRUE(WriteAtAFullDisk({MutationKind::kPut}, steps).status.ok())
         << steps;
 }
 

@@ -1,8 +1,7 @@
 #!/usr/bin/env python3.15
 """A real Prometheus scrapes real nodes, and alerts on the metrics that have etcd's names.
 
-The rules ask what etcd's standard ones ask, over seconds instead of minutes. Without Prometheus or
-grpcio the test says so and passes.
+The rules ask what etcd's standard ones ask, over seconds instead of minutes.
 """
 
 import contextlib
