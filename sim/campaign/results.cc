@@ -57,6 +57,8 @@ size_t TokenLength(absl::string_view text) {
   return std::min(text.find(' ', from), text.size());
 }
 
+constexpr char kCheckedStates[] = "checked states";
+
 // Among those that have run. A results file may be of a program with other modes.
 bool HoldsForAMode(const Results& results, const auto& holds) {
   const auto& modes = results.modes;
@@ -154,6 +156,10 @@ void Results::Add(const SeedReport& report, const std::string& options) {
   if (report.outputs.has_value()) {
     outputs["decisions"] += report.outputs->decisions;
     outputs["replies"] += report.outputs->replies;
+    if (const std::optional<uint64_t> states = report.outputs->checked_states) {
+      outputs[kCheckedStates] += *states;
+      if (*states == 0) ++outputs["runs without a checked state"];
+    }
   }
   if (report.untraced != nullptr) ++untraced[report.untraced];
   for (size_t i = 0; i < CurrentTier().faults.size(); ++i) {
@@ -215,6 +221,9 @@ absl::Status Results::Merge(const Results& other) {
 
 std::string Results::Missing(bool needs_all_shards) const {
   const auto is_zero = [](const auto& count) { return count.second == 0; };
+  if (const auto states = outputs.find(kCheckedStates);
+      states != outputs.end() && is_zero(*states))
+    return "the checker has judged no run; let the nodes report their `state`";
   if (!outputs.empty() && std::ranges::all_of(outputs, is_zero))
     return "no node has decided anything or answered a call";
   std::vector<uint64_t> absent;

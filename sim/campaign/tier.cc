@@ -22,7 +22,8 @@ bool HasFault(const ModeRow& row, size_t index) {
     return std::find(faults.begin(), faults.end(), fault) != faults.end();
   };
   if (const Declaration* const declared = DeclarationOf(row.mode)) {
-    return is_among({kPartition, kOneWayPartition, kPause, kLeftOut}) ||
+    return is_among({kPartition, kOneWayPartition, kPause, kHeldLink}) ||
+           (fault == kLeftOut && declared->tolerates_permanent_failure) ||
            (fault == kLoss && declared->tolerates_loss) ||
            (fault == kDuplication && declared->tolerates_duplication) ||
            (fault == kReordering && declared->tolerates_reordering) ||

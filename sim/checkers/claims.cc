@@ -14,13 +14,6 @@
 namespace distdb::sim {
 namespace {
 
-std::optional<Property> FindProperty(absl::string_view name) {
-  for (const Property property : AllProperties()) {
-    if (PropertyName(property) == name) return property;
-  }
-  return std::nullopt;
-}
-
 const PropertyClaim* FindClaim(const ModeRow& mode, Property property) {
   const auto found = std::find_if(
       mode.claims.begin(), mode.claims.end(), [&](const PropertyClaim& claim) {
@@ -120,6 +113,15 @@ bool Claims(const Plan& plan, Property property) {
 bool IsKnownLimit(const Plan& plan, Property property) {
   return plan.config.mode == Mode::kOrdered && !Claims(plan, property) &&
          FindClaim(RowOf(Mode::kOrdered), property) != nullptr;
+}
+
+bool IsLiveness(const Plan& plan, Property property) {
+  using enum Property;
+  static constexpr Property kAll[] = {kTotality,   kConvergence, kLiveness,
+                                      kHang,       kCatchUp,     kRecovery,
+                                      kChangesEnd, kEtcdProgress};
+  if (property == kValidity) return DeclarationOf(plan.config.mode) == nullptr;
+  return absl::c_linear_search(kAll, property);
 }
 
 bool HasTrueClocks(const Plan& plan, Duration error_max) {

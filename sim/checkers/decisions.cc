@@ -16,16 +16,17 @@ Decisions::Decisions(const Population& population, Verdict* verdict,
       checks_agreement_(Claims(plan, Property::kAgreement)),
       checks_totality_(Claims(plan, Property::kTotality)),
       checks_integrity_(Claims(plan, Property::kIntegrity)),
+      checks_validity_(Claims(plan, Property::kValidity) && plan.liars.empty()),
       grace_(4 * DeclarationOf(plan.config.mode)->timeout) {}
 
 void Decisions::OnStep(Time, NodeId node, const Event& event, const Effects&) {
   const Request* const request = std::get_if<Request>(&event);
-  if (!checks_integrity_ || request == nullptr) return;
+  if (!(checks_integrity_ || checks_validity_) || request == nullptr) return;
   const Call* const call = std::get_if<Call>(&request->command);
   if (call == nullptr) return;
   const JsonValue op = ParseJson(call->words).value_or(JsonValue());
   if (const JsonValue* const value = op.Find("value"))
-    asked_.emplace(node, value->Text());
+    asked_[value->Text()].Insert(node);
 }
 
 std::string Decisions::CheckIntegrity(NodeId node,
@@ -39,8 +40,10 @@ std::string Decisions::CheckIntegrity(NodeId node,
   if (number < 0 || number >= population().nodes)
     return "that is not the [origin, seq] of any node";
   const NodeId origin(static_cast<uint32_t>(number));
-  const bool is_invented = population().honest.Contains(origin) &&
-                           !asked_.contains({origin, std::string(value)});
+  const auto asked = asked_.find(value);
+  const bool is_invented =
+      population().honest.Contains(origin) &&
+      (asked == asked_.end() || !asked->second.Contains(origin));
   return is_invented ? "with a value that its origin has not broadcast" : "";
 }
 
@@ -70,6 +73,10 @@ void Decisions::OnDecision(Time at, NodeId node, absl::string_view slot,
   const std::string wrong =
       checks_integrity_ ? CheckIntegrity(node, entry, value) : "";
   if (!wrong.empty()) fail(Property::kIntegrity, NodeSet(), wrong, "");
+  if (checks_validity_ && !asked_.contains(value)) {
+    fail(Property::kValidity, NodeSet(), "with a value that nobody proposed",
+         "");
+  }
   known.deciders.Insert(node);
   known.in_process.Insert(node);
 }

@@ -4,6 +4,8 @@
 //   Totality   ∀ slots s: an honest node decides s ⇒ ◇ every correct node decides s
 //   Integrity  a slot is [origin, seq] in JSON, and a process decides it once. If its origin is
 //              honest, a client has asked that node for the same `value`.
+//   Validity   a client has asked some node for the `value` that is decided. It is not checked
+//              beside Byzantine nodes, which may propose anything.
 //
 // A protocol may go on to decide new slots for ever. So Totality covers those that were first
 // decided within four timeouts of the end of the faults, or of the last reply.
@@ -12,10 +14,9 @@
 #define DISTDB_SIM_CHECKERS_DECISIONS_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
-#include <set>
 #include <string>
-#include <utility>
 
 #include "absl/strings/string_view.h"
 #include "sim/checkers/checker.h"
@@ -58,9 +59,10 @@ class Decisions final : public Checker {
   const bool checks_agreement_;
   const bool checks_totality_;
   const bool checks_integrity_;
+  const bool checks_validity_;
   const Duration grace_;
   Slots slots_;
-  std::set<std::pair<NodeId, std::string>> asked_;
+  std::map<std::string, NodeSet, std::less<>> asked_;  // By value.
   Time last_cause_;
   uint64_t decisions_ = 0;
   uint64_t replies_ = 0;

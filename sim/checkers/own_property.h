@@ -87,7 +87,7 @@ class OwnProperty : public StateChecker {
 
 using MakeOwnProperty =
     std::unique_ptr<OwnProperty> (*)(const OwnSetting& setting);
-// See AddProperty. It is made anew for each run.
+// See AddProperty. It is made anew for each run, or is null if another one reports it too.
 void AddOwnProperty(absl::string_view name, MakeOwnProperty make);
 // Requires a property that was added.
 std::unique_ptr<OwnProperty> MakeOwn(const OwnSetting& setting);

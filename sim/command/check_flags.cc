@@ -127,7 +127,7 @@ constexpr FlagRule kRules[] = {
                !HasTraces(flags.run.mode.value_or(Config().mode)));
      },
      "--traces: only the modes bracha, raft and ordered support TLC traces; "
-     "select one with --mode"},
+     "select one with --mode, or pass --exec"},
     {[](const Flags& flags) {
        return flags.command == "mutants" && !flags.guards &&
               (flags.jobs || !flags.survivors.empty());

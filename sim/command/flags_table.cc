@@ -19,6 +19,8 @@ namespace {
 
 absl::Status ParseMode(const Given& given, Flags& flags);
 absl::Status ParseExec(const Given& given, Flags& flags);
+absl::Status ParseSpec(const Given& given, Flags& flags);
+absl::Status ParseCheck(const Given& given, Flags& flags);
 absl::Status ParseShardFlag(const Given& given, Flags& flags);
 absl::StatusOr<Moment> MomentOf(const Given& given);
 absl::StatusOr<Dot> InstanceOf(const Given& given);
@@ -33,6 +35,7 @@ constexpr uint64_t kSeedsMax = uint64_t{1} << 48;
 
 constexpr Takers kOneRun = {"replay shrink"};
 constexpr Takers kReplay = {"replay"};
+constexpr Takers kExec = {"replay fuzz hashes shrink"};
 constexpr Takers kSeries = {"fuzz hashes mutants"};
 constexpr Takers kFuzz = {"fuzz"};
 constexpr Takers kResults = {"fuzz merge"};
@@ -51,9 +54,6 @@ constexpr FlagRow<Flags> kFlags[] = {
      kOneRun},
     {"recording", "FILE", "a recording of one real node's inputs",
      &Fill<Path, &Flags::recording>, kReplay},
-    {"check", "",
-     "check determinism: run twice, report the first differing event",
-     &Fill<Switch, &Flags::check>, kReplay},
     {"trace", "run.ndjson",
      "write a trace for validation with TLC (spec/TRACES.md)",
      &Fill<Path, &Flags::trace>, kReplay},
@@ -63,13 +63,23 @@ constexpr FlagRow<Flags> kFlags[] = {
      &Fill<Number<1, kSeedsMax>, &Flags::seeds>, kSeries},
     {"first_seed", "K", "the first of the consecutive seeds",
      &Fill<Number<0, ~uint64_t{0} - kSeedsMax>, &Flags::first_seed>, kSeries},
-    {"exec",
-     "COMMAND",
+    {"exec", "COMMAND",
      "simulate your own protocol: each node is a process of this\n"
      "shell command, and speaks JSON lines (sim/external/README.md,\n"
      "installed as /usr/share/doc/distdb/examples/exec.md)",
-     &ParseExec,
-     {"replay fuzz hashes shrink"}},
+     &ParseExec, kExec},
+    {"spec", "FILE.tla",
+     "with --exec: check the nodes' states against this TLA+ module\n"
+     "and the .cfg beside it (sim/external/CHECKERS.md, installed as\n"
+     "/usr/share/doc/distdb/examples/checkers.md)",
+     &ParseSpec, kExec},
+    {"spec_steps", "all|except_restarts|off",
+     "which steps must satisfy the specification's Next", &ParseSpec, kExec},
+    {"check", "COMMAND",
+     "with --exec: this shell command judges the nodes' states.\n"
+     "Without a value, for replay: run twice, and report the first\n"
+     "differing event",
+     &ParseCheck, kExec},
     {"inputs", "DIR", "with --exec: write each node's input to a file there",
      &Fill<Path, &Flags::inputs>, kReplay},
     {"jobs", "J", "the number of parallel jobs; by default one per processor",
@@ -220,6 +230,22 @@ absl::Status ParseExec(const Given& given, Flags& flags) {
   if (!flags.run.mode.has_value() && !flags.all_modes)
     flags.run.mode = kExternalMode;
   return absl::OkStatus();
+}
+
+// AttachExec has taken the value.
+absl::Status ParseSpec(const Given& given, Flags&) {
+  if (!given.value.value_or("").empty()) return absl::OkStatus();
+  return Wrong(given, "expected a value after `=`");
+}
+
+absl::Status ParseCheck(const Given& given, Flags& flags) {
+  if (ExternalChecker() != nullptr && IsCheckCommand(given.value.value_or("")))
+    return absl::OkStatus();
+  if (flags.command == "replay")
+    return Fill<Switch, &Flags::check>(given, flags);
+  return absl::InvalidArgumentError(
+      "--check: applies to replay if it has no value; for a checker, pass "
+      "--check=COMMAND");
 }
 
 absl::Status ParseShardFlag(const Given& given, Flags& flags) {

@@ -73,9 +73,10 @@ SeedReport RunOne(uint64_t seed, const RunOptions& options, const Flags& flags,
   SeedReport report;
   RunResult result;
   try {
-    result = run != nullptr         ? run(seed, options)
-             : flags.traces.empty() ? RunSeed(seed, options)
-                                    : RunTraced(seed, flags, report);
+    const bool is_traced = !flags.traces.empty();
+    if (is_traced) result = RunTraced(seed, flags, report);
+    if (run != nullptr) result = run(seed, options);
+    if (run == nullptr && !is_traced) result = RunSeed(seed, options);
   } catch (const ProgramError& error) {
     absl::string_view(error.what())
         .copy(report.error.data(), report.error.size() - 1);

@@ -157,7 +157,7 @@ Property PropertyOf(const Source& source) {
 
 // With those of external nodes, which count once they have ended.
 double CoreSecondsSince(std::clock_t start) {
-  if (ExternalProgram() != nullptr) ExternalProgram()->StopChildren();
+  StopExternalProcesses();
   rusage children = {};
   getrusage(RUSAGE_CHILDREN, &children);
   double seconds = static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
@@ -178,7 +178,7 @@ std::string CommentOf(const Source& source) {
       absl::StrCat("#   ", CommandLine(absl::StrCat("shrink ", source.flags)));
   // Nobody who gets the file should be led to run a command of its author's.
   if (!ExecFlag().empty())
-    absl::StrReplaceAll({{ExecFlag(), " --exec=COMMAND"}}, &command);
+    absl::StrReplaceAll({{ExecFlag(), ExecFlagWithoutCommands()}}, &command);
   if (command.size() > kColumns) {
     absl::StrReplaceAll({{" --mutant=", " \\\n#     --mutant="}}, &command);
   }

@@ -36,7 +36,9 @@ constexpr Form kForms[] = {
      "         [--shard=I/N] [--json=FILE [--resume]] [--junit=FILE] "
      "[--report=FILE.html] [SHAPE]",
      "runs many seeds and reports the failures"},
-    {"fuzz", " --exec=COMMAND --seeds=N [--nodes=n] [--liars=N] [--tamper]",
+    {"fuzz",
+     " --exec=COMMAND --seeds=N [--spec=FILE.tla|--check=COMMAND] [--nodes=n]\n"
+     "         [--liars=N] [--tamper]",
      "does so with your own protocol, in any language"},
     {"fuzz", " --guide=states|random --seeds=N [--traces=-]",
      "samples schedules of the `explore` model and counts the states\n"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3.15
 """`sim --exec`, as its user sees it.
 
-  exec_test.py SIM BRACHA_PY TEST_NODE_PY
+  exec_test.py SIM BRACHA_PY TEST_NODE_PY TEST_CHECKER_PY
 """
 
 import json
@@ -16,11 +16,15 @@ import unittest
 import xml.dom.minidom
 from pathlib import Path
 
-SIM, BRACHA, NODE = (os.path.realpath(path) for path in sys.argv[1:4])
+SIM, BRACHA, NODE, CHECKER = (os.path.realpath(path) for path in sys.argv[1:5])
 
 
 def flag(program, *arguments):
     return "--exec=" + shlex.join([sys.executable, "-S", program, *arguments])
+
+
+def check(kind):
+    return "--check=" + shlex.join([sys.executable, "-S", CHECKER, kind])
 
 
 class ExecTest(unittest.TestCase):
@@ -136,6 +140,113 @@ class Faults(ExecTest):
         self.assertIn("rule 1 matched no message", told)
 
 
+class Declarations(ExecTest):
+    def test_a_decided_value_must_have_been_proposed(self):
+        self.fuzz(0, flag(NODE, "decide", "0", "claimed"), 5)
+        self.fuzz(0, flag(NODE, "decide", "9000", "unclaimed"), 2)
+        for arguments, flags in (((), ()), (("unclaimed",), ("--claim=Validity",))):
+            told = self.fuzz(1, flag(NODE, "decide", "9000", *arguments), 2, *flags)
+            self.assertRegex(told, "Validity.*a value that nobody proposed")
+
+    def test_permanent_failures_can_be_ruled_out(self):
+        self.assertIn("property=Liveness", self.fuzz(1, flag(NODE, "everyone", "permanent"), 10))
+        self.assertNotIn("left_out", self.fuzz(0, flag(NODE, "everyone"), 30))
+
+    def test_own_operations_are_called_shown_and_shrunk(self):
+        for workload, seeds in (("alone", 3), ("beside", 20)):
+            with self.subTest(workload):
+                self.fuzz(0, flag(NODE, "operate", workload), 20)
+                lanes = self.shrink(flag(NODE, "operate", workload, "fail"), "Crash", seeds)
+                self.assertRegex(lanes, r'(?s)client: add node=(\d).*"nodes":\[\1\]')
+                self.assertEqual((self.folder / "bug.textproto").read_text().count("call {"), 2)
+
+    def test_a_hand_written_scenario_needs_no_mode(self):
+        def replay(code, words, *arguments):
+            (self.folder / "s.textproto").write_text(
+                'name: "s" nodes: 3 action { when: "10ms" '
+                f"call {{ node: 'p0' words: '{words}' }} }} expect {{}}")
+            return self.sim(code, "replay", "s.textproto", *arguments)
+
+        call, program = '{"type":"propose","value":7}', flag(NODE, "polite")
+        self.assertIn("client: propose value=7", replay(0, call, program, "--lanes"))
+        self.assertIn("pass --exec", replay(2, call))
+        self.assertIn('{"type":"propose"', replay(2, "propose 7", program))
+
+
+class Checkers(ExecTest):
+    def test_a_state_waits_for_its_records(self):
+        told = self.fuzz(0, flag(NODE, "report"), 30, check("grows"))
+        self.assertRegex(told, r"checked states: [1-9]")
+        self.assertIn("not checked: Check.Later\n", told)
+
+    def test_a_violation_is_found_shrunk_and_replayed(self):
+        program = flag(NODE, "report", "forgetful")
+        told = self.fuzz(1, program, 10, check("grows"), "--junit=j.xml")
+        self.assertIn("Check.Grows", (self.folder / "j.xml").read_text())
+        replay = re.search(r"property=Check.Grows replay: .*? (replay .*)", told)[1]
+        self.assertIn("has a wrong count: 0", self.sim(1, *shlex.split(replay)))
+        seed = re.search(r"--seed=\d+", replay)[0]
+        self.sim(0, "shrink", program, check("grows"), seed, "--out=bug.textproto")
+        scenario = (self.folder / "bug.textproto").read_text()
+        self.assertNotIn(".py", scenario)
+        self.assertEqual(scenario.count("call {"), 1, scenario)
+        told = self.sim(0, "replay", program, check("grows"), "bug.textproto", "--check")
+        self.assertRegex(told, "(?s)violated:Check.Grows expected=met.*not checked: Check.Later")
+        self.assertIn("pass the --check=COMMAND", self.sim(2, "replay", program, "bug.textproto"))
+
+    def test_each_state_of_a_list_is_judged(self):
+        told = self.sim(1, "replay", flag(NODE, "report"), check("small"), "--seed=1")
+        self.assertIn("has a wrong count: 3", told)
+
+    def test_the_end_of_a_run_is_judged(self):
+        self.assertIn("the run is over", self.fuzz(1, flag(NODE, "report"), 1, check("end")))
+
+    def test_byzantine_nodes_report_nothing(self):
+        self.fuzz(0, flag(NODE, "report", "byzantine"), 5, check("grows"), "--liars=1")
+
+    def test_a_campaign_that_checks_no_state_does_not_pass(self):
+        for node, kind in (("polite", "grows"), ("report", "skip")):
+            told = self.fuzz(3, flag(NODE, node), 3, check(kind))
+            self.assertIn("runs without a checked state: 3", told)
+            self.assertRegex(told, "not checked: .*Check.Grows")
+
+    def test_a_trace_has_the_lines_of_the_checker(self):
+        program = flag(NODE, "report")
+        self.fuzz(0, program, 5, "--traces=traces")
+        events = set()
+        for seed in range(1, 6):
+            self.sim(0, "replay", program, check("grows"), f"--seed={seed}", "--inputs=in")
+            trace = (self.folder / f"traces/seed-{seed}.ndjson").read_text()
+            self.assertEqual(trace, (self.folder / "in/checker.jsonl").read_text())
+            events |= {json.loads(line)["event"] for line in trace.splitlines()}
+        self.assertEqual(events, {"hello", "run", "state", "crash", "end"})
+
+    def test_each_mistake_ends_the_command_with_its_cause(self):
+        program = flag(NODE, "report")
+        for mistake, message in (
+                ("nothing", "`properties` must name"),
+                ("name", '"two words" must consist of'),
+                ("refuse", "--check: no rules.txt; create it"),
+                ("raise", r"(?s)the checker exits with code 1.*event: .*stderr: KeyError"),
+                ("print", "the line `debug` is not a JSON object"),
+                ("spin", "the checker hangs"),
+                ("undeclared", 'unknown property "Other"'),
+                ("no_reason", "both `violated` and `reason`"),
+                ("random", "the checker is nondeterministic"),
+                ("error", "--check: `count` is no number")):
+            with self.subTest(mistake):
+                self.assertRegex(self.fuzz(2, program, 1, check(mistake)), message)
+        self.assertIn("not found", self.fuzz(2, program, 1, "--check=./no-such-program"))
+        self.assertIn("pass that too", self.fuzz(2, check("grows"), 1))
+        self.assertIn("omit either", self.fuzz(2, program, 1, check("grows"), "--spec=A.tla"))
+        self.assertIn("requires --spec", self.fuzz(2, program, 1, "--spec_steps=off"))
+
+    def test_a_checkers_text_stays_text(self):
+        told = self.sim(1, "replay", flag(NODE, "report"), check("markup"), "--seed=1")
+        self.assertNotIn("\x1b", told)
+        self.assertIn("\nsecond", told)
+
+
 class Mistakes(ExecTest):
     def test_each_ends_the_command_with_its_cause(self):
         for mistake, message in (
@@ -150,6 +261,12 @@ class Mistakes(ExecTest):
                 ("oversized", "a line of more than 16 MiB"),
                 ("random", r"(?s)nondeterministic.*event: .*first: .*second: "),
                 ("stale", "reset all state at `init`"),
+                ("state", "`state` must be an object"),
+                ("background", 'did you mean "Ping"'),
+                ("operation", "an object with a string `type`"),
+                ("taken", 'already has the operation "propose"'),
+                ("idle", "`workload` is missing.*or list your own `operations`"),
+                ("permanent", "must be true or false"),
                 ("hello", 'unknown fault "los"; did you mean "loss"')):
             with self.subTest(mistake):
                 self.assertRegex(self.fuzz(2, flag(NODE, "mistake", mistake), 5), message)
@@ -167,6 +284,15 @@ class Mistakes(ExecTest):
         alone = subprocess.run(f"{program[len('--exec='):]} < in/{node}.jsonl", shell=True,
                                capture_output=True, text=True, cwd=self.folder)
         self.assertIn("KeyError", alone.stderr)
+
+    def test_a_panic_is_grouped_by_its_message(self):
+        told = self.fuzz(1, flag(NODE, "panic"), 8)
+        self.assertRegex(told, "cause of .*: the term is stale\n")
+        self.assertRegex(told, "cause of .*: entry _ is missing\n")
+        seed = re.search(r"is missing\n.*(--seed=\d+)", told)[1]
+        told = self.sim(1, "replay", flag(NODE, "panic"), seed)
+        self.assertIn("entry 17 is missing", told)
+        self.assertNotIn("entry _", told)
 
     def test_a_nodes_text_stays_text(self):
         program = flag(NODE, "mistake", "markup")
@@ -207,4 +333,4 @@ class Mistakes(ExecTest):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=sys.argv[:1] + sys.argv[4:])
+    unittest.main(argv=sys.argv[:1] + sys.argv[5:])

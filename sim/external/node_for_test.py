@@ -189,8 +189,104 @@ class Chatty(Mute):
             out["fail"] = "called"
 
 
+class Report(Polite):
+    """Counts each call twice. With `forgetful` it stores nothing."""
+
+    hello = {"tolerates": ["byzantine"] if "byzantine" in ARGUMENTS else ["loss", "restart"]}
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        self.count = max(init["disk"], default=0)
+        out["state"] = {"count": self.count}
+
+    def call(self, event: Json, out: Json) -> None:
+        super().call(event, out)
+        self.count += 2
+        out["state"] = [{"count": self.count - 1}, {"count": self.count}]
+        if "forgetful" not in ARGUMENTS:
+            out["write"].append(self.count)
+
+
+class Decide(Polite):
+    """Decides what it is asked, plus its argument, in a slot of its own."""
+
+    hello = {"claims": ["Agreement"]} if "unclaimed" in ARGUMENTS else {
+        "claims": ["Validity"]} if "claimed" in ARGUMENTS else {}
+
+    def call(self, event: Json, out: Json) -> None:
+        super().call(event, out)
+        value = event["op"]["value"] + int(ARGUMENTS[0])
+        out["decide"].append({"slot": event["id"], "value": value})
+
+
+class Everyone(Mute):
+    """Answers a call once all nodes have heard of it."""
+
+    hello = {"permanent_failures": ARGUMENTS == ["permanent"]}
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        self.heard: dict[int, set[int]] = defaultdict(set)
+
+    def call(self, event: Json, out: Json) -> None:
+        self.tell(out, id=event["id"], origin=self.me)
+
+    def message(self, event: Json, out: Json) -> None:
+        body = event["body"]
+        if body["origin"] != self.me:
+            out["send"].append({"to": event["from"], "body": body})
+            return
+        self.heard[body["id"]].add(event["from"])
+        if len(self.heard[body["id"]]) == len(self.peers):
+            out["reply"].append({"id": body["id"]})
+
+
+class Operate(Shared):
+    """Has two operations of its own. With `fail`, it cannot remove a node that it has added."""
+
+    hello = {
+        "workload": "lin-kv" if "beside" in ARGUMENTS else None,
+        "claims": ["Linearizability"] if "beside" in ARGUMENTS else None,
+        "operations": [{"type": "add", "node": "$node", "key": 0, "value": "$value"},
+                       {"type": "remove", "nodes": ["$node"]}],
+    }
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        self.added: set[int] = set()
+
+    def call(self, event: Json, out: Json) -> None:
+        op = event["op"]
+        if op["type"] == "add":
+            assert op["node"] in [self.me, *self.peers] and op["value"] > 0
+            self.added.add(op["node"])
+        elif op["type"] != "remove":
+            return super().call(event, out)
+        elif "fail" in ARGUMENTS and op["nodes"][0] in self.added:
+            out["fail"] = "added"
+        out["reply"].append({"id": event["id"], "value": "done"})
+
+
+class Panic(Polite):
+    """Exits as a Rust program does, with one of two messages."""
+
+    def __init__(self, init: Json, out: Json) -> None:
+        super().__init__(init, out)
+        cause = "the term is stale" if init["seed"] % 2 else "entry 17 is missing"
+        sys.exit(f"thread 'main' (4711) panicked at src/main.rs:{self.me}:5:\n{cause}\n"
+                 "note: run with `RUST_BACKTRACE=1` environment variable to display a backtrace")
+
+
 class Mistake(Polite):
-    hello = {"tolerates": ["los"]} if ARGUMENTS == ["hello"] else {}
+    hellos: dict[str, Json] = {
+        "hello": {"tolerates": ["los"]},
+        "background": {"background": ["Pign"]},
+        "operation": {"operations": ["add"]},
+        "taken": {"operations": [{"type": "propose"}]},
+        "idle": {"workload": None},
+        "permanent": {"permanent_failures": "no"},
+    }
+    hello = hellos.get("".join(ARGUMENTS), {})
     calls = 0
 
     def call(self, event: Json, out: Json) -> None:
@@ -217,6 +313,7 @@ class Mistake(Polite):
             "swap": {"sned": []},
             "receiver": {"send": [{"to": 99, "body": {"type": "Ping"}}]},
             "type": {"send": [{"to": 0, "body": {"type": "Pong"}}]},
+            "state": {"state": [1]},
             "shape": {"send": {"to": 0}},
             "oversized": {"write": ["x" * (17 << 20 if mistake == "oversized" else 0)]},
             "random": {"write": [random.random()]},

@@ -17,6 +17,7 @@ void Observer::OnEpochChange(Time, NodeId, absl::string_view) {}
 void Observer::OnHeal(Time) {}
 void Observer::OnTampered(const Message&, const Message&) {}
 void Observer::OnDecision(Time, NodeId, absl::string_view, absl::string_view) {}
+void Observer::OnNodeState(Time, NodeId, absl::string_view) {}
 void Observer::OnEnd() {}
 
 absl::string_view FateName(Fate fate) {

@@ -135,6 +135,9 @@ class Observer {
   // After the step in which a Decider (plan/declaration.h) has decided.
   virtual void OnDecision(Time at, NodeId node, absl::string_view slot,
                           absl::string_view value);
+  // After the step in which a Decider has reported this part of its state, a JSON object. It comes
+  // before the step's decisions.
+  virtual void OnNodeState(Time at, NodeId node, absl::string_view state);
   // After all else: the replicas are as the run has left them.
   virtual void OnEnd();
 };

@@ -44,6 +44,10 @@ class RunHash final : public Observer {
     AddBytes(slot);
     AddBytes(value);
   }
+  void OnNodeState(Time /*at*/, NodeId /*node*/,
+                   absl::string_view state) override {
+    AddBytes(state);
+  }
 
   // 32 hexadecimal digits: the run so far.
   std::string Hex() const;

@@ -1,6 +1,5 @@
 #include "sim/observe/verdict.h"
 
-#include <algorithm>
 #include <iterator>
 
 #include "absl/algorithm/container.h"
@@ -21,11 +20,8 @@ std::vector<std::string>& OwnNames() {
 }  // namespace
 
 Property AddPropertyNamed(absl::string_view name) {
-  const std::vector<Property> all = AllProperties();
-  const bool is_new = std::none_of(all.begin(), all.end(), [&](Property other) {
-    return PropertyName(other) == name;
-  });
-  DISTDB_CHECK(is_new && !name.empty(), "a property has a name of its own");
+  DISTDB_CHECK(!FindProperty(name).has_value() && !name.empty(),
+               "a property has a name of its own");
   DISTDB_CHECK(OwnNames().size() < kFirstOwn, "there is a number for it");
   OwnNames().emplace_back(name);
   return static_cast<Property>(kFirstOwn + OwnNames().size() - 1);
@@ -161,13 +157,11 @@ absl::string_view PropertyName(Property property) {
   return own < OwnNames().size() ? absl::string_view(OwnNames()[own]) : "?";
 }
 
-bool IsLiveness(Property property) {
-  using enum Property;
-  static constexpr Property kAll[] = {kValidity, kTotality,   kConvergence,
-                                      kLiveness, kHang,       kCatchUp,
-                                      kRecovery, kChangesEnd, kEtcdProgress};
-  return std::find(std::begin(kAll), std::end(kAll), property) !=
-         std::end(kAll);
+std::optional<Property> FindProperty(absl::string_view name) {
+  for (const Property property : AllProperties()) {
+    if (PropertyName(property) == name) return property;
+  }
+  return std::nullopt;
 }
 
 void Verdict::Report(Violation violation) {

@@ -153,9 +153,7 @@ constexpr bool IsOwn(Property property) {
 }
 // All of the above, and then those that were added.
 std::vector<Property> AllProperties();
-
-// Whether it says that something happens in the end.
-bool IsLiveness(Property property);
+std::optional<Property> FindProperty(absl::string_view name);
 
 struct Violation {
   Property property = Property::kCrash;

@@ -12,6 +12,7 @@
 #ifndef DISTDB_SIM_PLAN_DECLARATION_H_
 #define DISTDB_SIM_PLAN_DECLARATION_H_
 
+#include <bitset>
 #include <cstdint>
 #include <string>
 
@@ -35,6 +36,13 @@ struct Declaration {
   bool tolerates_duplication = true;
   bool tolerates_reordering = true;
   bool tolerates_restart = true;  // Requires loss.
+  // Without it, no node stays down or cut off after the faults.
+  bool tolerates_permanent_failure = true;
+  // By MessageKind: those that diagrams fold even if their fields differ, such as heartbeats.
+  std::bitset<256> background_kinds = {};
+  // If set, it replaces ClientModel::draw during the faults, for requests that name a node.
+  std::string (*draw_call)(uint64_t number, uint64_t random,
+                           int nodes) = nullptr;
   // Called before the nodes of each run are created.
   void (*begin_run)(const RunStart& run) = nullptr;
 
@@ -50,8 +58,8 @@ const Declaration* DeclarationOf(Mode mode);
 // A time that suits the default timeout, in proportion to the mode's.
 Duration AtScaleOf(Mode mode, Duration time);
 
-// The replicator of a declared mode also derives from this to be checked for Agreement, Totality
-// and Integrity (checkers/decisions.h).
+// The replicator of a declared mode also derives from this to be checked for Agreement, Totality,
+// Integrity and Validity (checkers/decisions.h).
 class Decider {
  public:
   struct Decided {
@@ -61,6 +69,9 @@ class Decider {
 
   // All that this process has decided, in order.
   virtual absl::Span<const Decided> decisions() const = 0;
+  // All states that it has reported, in order. Each is a JSON object, whose keys replace earlier
+  // ones of the same name.
+  virtual absl::Span<const std::string> states() const { return {}; }
 
  protected:
   ~Decider() = default;

@@ -21,6 +21,8 @@ namespace distdb::sim {
 struct Outputs {
   uint64_t decisions = 0;
   uint64_t replies = 0;
+  // With a checker: the states that it has judged, which are none in a run that it has skipped.
+  std::optional<uint64_t> checked_states = {};
 };
 
 struct SeedReport {

@@ -151,8 +151,9 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
     if (!CatchesUpSoon(plan)) patience = kNever - Time(0);
     return std::make_unique<Totality>(population, verdict, patience);
   });
-  add(Property::kValidity,
-      [&] { return std::make_unique<Validity>(population, verdict); });
+  add_of_deliveries(Property::kValidity, [&] {
+    return std::make_unique<Validity>(population, verdict);
+  });
   add(Property::kConvergence, [&] {
     return std::make_unique<Convergence>(population, verdict, find_replica);
   });
@@ -221,6 +222,7 @@ void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
       return MakeOwn({property, population, verdict, find_replica});
     });
   }
+  std::erase(state_checkers_, nullptr);
   if (plan.config.mode == Mode::kOrdered) {
     state_checkers_.push_back(
         std::make_unique<OrderedBounds>(population, verdict));

@@ -151,10 +151,11 @@ std::string WrongMutant(const std::string& name) {
 
 void ReadMode(const Place& place, const scenario::Scenario& text,
               Reader& reader) {
-  const std::string name =
-      text.has_other_mode()
-          ? text.other_mode()
-          : absl::AsciiStrToLower(scenario::Scenario::Mode_Name(text.mode()));
+  std::string name =
+      absl::AsciiStrToLower(scenario::Scenario::Mode_Name(text.mode()));
+  if (!text.has_mode() && ExternalProgram() != nullptr)
+    name = std::string(kExternalModeName);
+  if (text.has_other_mode()) name = text.other_mode();
   if (const ModeRow* mode = FindMode(name)) {
     reader.plan().config.mode = mode->mode;
   } else if (name == kExternalModeName) {

@@ -161,7 +161,9 @@ void ReadAsk(const Place& place, const Text& text, const When& when,
       reader.Fail(here.Error("words",
                              absl::StrCat("mode ", mode.name,
                                           " has no custom client requests; use "
-                                          "`put` or `get` instead of `call`")));
+                                          "`put` or `get` instead of `call`, "
+                                          "or pass --exec=COMMAND for your own "
+                                          "protocol")));
     }
     reader.Require(here, "words", "set it to the client's request");
     return AddAsk(here, reader, when, Call{text.call().words()});

@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/modes.h"
 #include "net/codec/suggest.h"
 #include "sim/checkers/claims.h"
+#include "sim/external/checker_program.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/changes.h"
 #include "sim/scenario/reader.h"
@@ -26,6 +28,12 @@ absl::StatusOr<Property> ReadProperty(absl::string_view word) {
   for (const Property property : AllProperties()) {
     if (PropertyName(property) == word) return property;
     names.push_back(PropertyName(property));
+  }
+  const bool is_of_spec = absl::StartsWith(word, kSpecPrefix);
+  if (is_of_spec || absl::StartsWith(word, kCheckPrefix)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "\"", word, "\" is a property of a checker; pass the ",
+        is_of_spec ? "--spec=FILE.tla" : "--check=COMMAND", " that has it"));
   }
   return absl::InvalidArgumentError(
       absl::StrCat("unknown property \"", word, "\"", Suggest(word, names)));

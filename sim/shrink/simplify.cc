@@ -14,6 +14,7 @@
 #include "core/client_model.h"
 #include "core/modes.h"
 #include "core/store/batch.h"
+#include "sim/checkers/claims.h"
 #include "sim/shrink/edit.h"
 #include "sim/world/stand_in_digester.h"
 
@@ -82,7 +83,8 @@ class Simpler {
     for (size_t i = 0; i < best_.plan.rules.size(); ++i) {
       const Rule& rule = best_.plan.rules[i];
       // No protocol is live on a network that never heals.
-      if (rule.to_time > best_.plan.heal_at && IsLiveness(trial_.property()))
+      if (rule.to_time > best_.plan.heal_at &&
+          IsLiveness(best_.plan, trial_.property()))
         continue;
       if (rule.skip == 0 && rule.count != kAll) {
         Try([&](Scenario& s) { s.plan.rules[i].count = kAll; });

@@ -30,7 +30,8 @@ void Tolerance::OnStart(Time, NodeId node, absl::Span<const Record>) {
 
 std::bitset<3> Tolerance::Kept(bool needs_time) const {
   std::bitset<3> kept;
-  kept[0] = !is_exceeded_;
+  kept[0] = !is_exceeded_ && (declared_.tolerates_permanent_failure ||
+                              plan_.Correct() == plan_.Honest());
   // Many protocols do not run with fewer nodes.
   kept[1] = FaultBudget(plan_.config) > 0;
   kept[2] =

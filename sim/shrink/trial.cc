@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "sim/checkers/claims.h"
 #include "sim/observe/observer.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/latency.h"
@@ -82,7 +83,7 @@ bool Trial::Run(const Scenario& scenario, uint64_t events_max,
   ++runs_;
   LateFsyncs fsyncs(scenario.plan.heal_at);
   std::vector<Observer*> observers;
-  if (IsLiveness(property_)) observers.push_back(&fsyncs);
+  if (IsLiveness(scenario.plan, property_)) observers.push_back(&fsyncs);
   std::optional<Tolerance> tolerance;
   if (DeclarationOf(scenario.plan.config.mode) != nullptr)
     observers.push_back(&tolerance.emplace(&scenario.plan));
@@ -94,7 +95,7 @@ bool Trial::Run(const Scenario& scenario, uint64_t events_max,
     result = Simulate(scenario, observers);
   }
   if (tolerance.has_value())
-    last_kept_ = tolerance->Kept(IsLiveness(property_));
+    last_kept_ = tolerance->Kept(IsLiveness(scenario.plan, property_));
   late_fsync_ = fsyncs.LongestUntil(result.end);
   events_left_ -= std::min(events_left_, result.events + kEventsOfStart);
   return true;
@@ -138,11 +139,13 @@ bool Trial::ShowsWithItsSeed(const Scenario& scenario) {
   if ((must_keep_ & ~last_kept_).any() ||
       cause_.value_or(run.violation->where) != run.violation->where)
     return false;
-  if (IsLiveness(property_) && late_fsync_ > late_fsync_max_) return false;
+  if (IsLiveness(scenario.plan, property_) && late_fsync_ > late_fsync_max_)
+    return false;
   // Only the end of a run shows whether it is live.
   if (has_control_ &&
-      !HoldsWithoutBlame(scenario,
-                         IsLiveness(property_) ? kUnlimited : events_max))
+      !HoldsWithoutBlame(scenario, IsLiveness(scenario.plan, property_)
+                                       ? kUnlimited
+                                       : events_max))
     return false;
   shown_events_ = run.events;
   return true;

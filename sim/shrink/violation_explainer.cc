@@ -6,6 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sim/checkers/claims.h"
+#include "sim/external/external_mode.h"
 #include "sim/narration/phrases.h"
 
 namespace distdb::sim {
@@ -293,8 +295,10 @@ std::string ViolationExplainer::Explain(const Violation& violation) {
     text = absl::StrCat(PropertyName(violation.property), " says that ", phrase,
                         ".\n");
   }
-  if (!violation.where.empty()) absl::StrAppend(&text, violation.where, "\n");
   const Mode mode = plan_.config.mode;
+  // Of an external node it is the cause again, without its numbers.
+  if (!violation.where.empty() && mode != kExternalMode)
+    absl::StrAppend(&text, violation.where, "\n");
   const bool has_log = mode == Mode::kRaft || mode == Mode::kOrdered;
   const bool has_instance = violation.instance.has_value() && !has_log;
   if (has_instance) {
@@ -306,7 +310,7 @@ std::string ViolationExplainer::Explain(const Violation& violation) {
       absl::StrAppend(&text, TellOf(node, id));
     }
   }
-  if (IsLiveness(violation.property)) text += waits_.Text();
+  if (IsLiveness(plan_, violation.property)) text += waits_.Text();
   if (!plan_.liars.empty()) {
     absl::StrAppend(
         &text, NodeNames(plan_.liars),

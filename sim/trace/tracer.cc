@@ -5,20 +5,23 @@
 #include <variant>
 
 #include "core/modes.h"
+#include "sim/external/external_mode.h"
 #include "sim/plan/changes.h"
 #include "sim/trace/ordered_tracer.h"
 #include "sim/trace/raft_tracer.h"
+#include "sim/trace/state_tracer.h"
 #include "sim/trace/trace_writer.h"
 
 namespace distdb::sim {
 
 bool HasTraces(Mode mode) {
   return mode == Mode::kRaft || mode == Mode::kOrdered ||
-         RowOf(mode).is_specified;
+         mode == kExternalMode || RowOf(mode).is_specified;
 }
 
 const char* WhyUntraced(const Plan& plan) {
   if (!HasTraces(plan.config.mode)) return "its mode does not support traces";
+  if (plan.config.mode == kExternalMode) return nullptr;
   if (plan.config.mode == Mode::kOrdered) {
     if (HasChanges(plan)) return "the membership changes";
     // It sends no messages, and goes on leading after a restart.
@@ -42,6 +45,8 @@ const char* WhyUntraced(const Plan& plan) {
 
 std::unique_ptr<Tracer> MakeTracer(const Plan& plan, std::string run) {
   if (WhyUntraced(plan) != nullptr) return nullptr;
+  if (plan.config.mode == kExternalMode)
+    return std::make_unique<StateTracer>(plan);
   if (plan.config.mode == Mode::kRaft) {
     return std::make_unique<RaftTracer>(plan.nodes(), std::move(run));
   }

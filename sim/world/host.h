@@ -33,9 +33,10 @@ struct Host {
   NodeSigner signer;
   // Null while the node is down, and for liars.
   std::unique_ptr<Replica> replica = nullptr;
-  // That replica's, if it has one, and how many of its decisions the observers know.
+  // That replica's, if it has one, and how many of its decisions and states the observers know.
   const Decider* decider = nullptr;
   size_t told_decisions = 0;
+  size_t told_states = 0;
   // In runs with epoch changes, it starts with this instead of Plan::config.
   std::optional<Config> epoch_config = {};
   bool died = false;  // For good.

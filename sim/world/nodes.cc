@@ -171,7 +171,7 @@ void Nodes::Start(NodeId node) {
   }
   host.replica = *std::move(replica);
   host.decider = dynamic_cast<const Decider*>(&host.replica->replicator());
-  host.told_decisions = 0;
+  host.told_decisions = host.told_states = 0;
   if (machines_.may_change())
     machines_.NoteStart({node}, host.replica->replicator());
   if (FindSnapshot(host.disk.kept()).has_value()) {

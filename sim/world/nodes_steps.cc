@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -21,6 +22,21 @@ bool BindsOrderedNode(MessageKind kind) {
   using enum MessageKind;
   return kind == kSeal || kind == kAccept || kind == kLeft || kind == kChoice ||
          kind == kSafe;
+}
+
+void TellOutputs(RunState& run, NodeId node, Host& host) {
+  for (const std::string& state :
+       host.decider->states().subspan(host.told_states)) {
+    ++host.told_states;
+    for (Observer* observer : run.audience.all())
+      observer->OnNodeState(run.now(), node, state);
+  }
+  for (const auto& [slot, value] :
+       host.decider->decisions().subspan(host.told_decisions)) {
+    ++host.told_decisions;
+    for (Observer* observer : run.audience.all())
+      observer->OnDecision(run.now(), node, slot, value);
+  }
 }
 
 }  // namespace
@@ -66,13 +82,7 @@ void Nodes::Handle(NodeId node, Host& host, const Event& event) {
   }
   run_.audience.TellStep(run_.now(), node, event, effects_, has_effects_,
                          *host.replica);
-  while (host.decider != nullptr &&
-         host.told_decisions < host.decider->decisions().size()) {
-    const auto& [slot, value] =
-        host.decider->decisions()[host.told_decisions++];
-    for (Observer* observer : run_.audience.all())
-      observer->OnDecision(run_.now(), node, slot, value);
-  }
+  if (host.decider != nullptr) TellOutputs(run_, node, host);
   if (script_.HearsSteps()) {
     script_.HearStep(node, event, effects_, host.disk.records());
     const std::optional<Leadership> known = host.replica->replicator().Leads();
