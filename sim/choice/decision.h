@@ -387,6 +387,7 @@ enum class Decision : uint16_t {
   kDeclared = 452,
   kTimeFaults = 453,
   kSuspension = 454,
+  kHeldLink = 455,
 
   // Of the simulator of whole nodes (node/sim/plan.cc).
   kClusterSetting = 500,

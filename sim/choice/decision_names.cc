@@ -331,6 +331,7 @@ constexpr Named kNames[] = {
     {Decision::kDeclared, "declared"},
     {Decision::kTimeFaults, "time_faults"},
     {Decision::kSuspension, "suspension"},
+    {Decision::kHeldLink, "held_link"},
     {Decision::kClusterSetting, "cluster_setting"},
     {Decision::kClusterAction, "cluster_action"},
     {Decision::kClusterClient, "cluster_client"},

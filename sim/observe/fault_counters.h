@@ -130,7 +130,9 @@ namespace distdb::sim {
     "a node asks its replica for a snapshot that frees space")                 \
   X(kAimedFault, "aimed fault", "a crash or a partition follows a rare step") \
   X(kLateDuplicate, "late duplicate",                                          \
-    "a message arrives again several timeouts later")
+    "a message arrives again several timeouts later")                          \
+  X(kHeldLink, "held link",                                                    \
+    "a message waits, in order, on a link that holds all its messages")
 // clang-format on
 
 enum class FaultName : uint8_t {

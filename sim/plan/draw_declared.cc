@@ -1,9 +1,11 @@
 // The runs of a mode with a Declaration. Random faults of single messages and nodes go on all the
 // time. On top of them come a few episodes, each a fault of some timeouts with requests around it.
+// Some runs have a held link instead of both.
 
 #include <algorithm>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -35,7 +37,7 @@ class DeclaredDrawer {
     DrawFaultyNodes();
     DrawSpeeds();
     DrawRandomFaults();
-    DrawEpisodes();
+    if (!draw_.holds_link || !HoldLink()) DrawEpisodes();
     DrawCalls();
   }
 
@@ -71,6 +73,8 @@ class DeclaredDrawer {
     plan_.also_claimed = options_.claims;
     plan_.node_seed = static_cast<uint64_t>(Below(int64_t{1} << 31));
     draw_.active = timeout_ * OneOf({8, 16, 24, 32});
+    draw_.holds_link = DrawWhetherLinkIsHeld(draw_, /*one_in=*/6);
+    if (draw_.holds_link) draw_.active = timeout_ * kHeldLinkTimeouts;
     plan_.heal_at = Time(draw_.active);
     plan_.settle_time = declared_.SettleTime();
     plan_.linger = 4 * timeout_;
@@ -103,6 +107,7 @@ class DeclaredDrawer {
       for (int64_t i = Below(4); i > 0; --i)
         draw_.Act(Below(draw_.active), Equivocate{liar});
     }
+    if (!declared_.tolerates_permanent_failure || draw_.holds_link) return;
     for (int i = liars; i < budget; ++i) {
       const int64_t how = Below(8);
       const NodeId node = AnyOf(plan_.Correct());
@@ -155,6 +160,17 @@ class DeclaredDrawer {
       return crash != nullptr ? !crash->for_good
                               : std::holds_alternative<Restart>(action.body);
     });
+  }
+
+  bool HoldLink() {
+    const std::optional<Rule> rule = DrawHeldLink(draw_, timeout_);
+    if (!rule.has_value()) return false;
+    const Duration begin = rule->from_time.value();
+    const Duration release = rule->arrives->value();
+    AddCalls(6, begin, begin + timeout_);
+    AddCalls(Below(12), begin, release);
+    AddCalls(6, release - timeout_, release + timeout_ / 2);
+    return true;
   }
 
   // Each seed has only some kinds of them.
@@ -278,8 +294,10 @@ class DeclaredDrawer {
     for (const auto& [at, node] : calls_) {
       const uint64_t random =
           draw_.Choose(Decision::kCall, kCallsDrawn, ++number);
-      draw_.Act(at, Ask{node, RequestId(number),
-                        Call{row_.clients->draw(number, random)}});
+      Call call{declared_.draw_call != nullptr
+                    ? declared_.draw_call(number, random, plan_.nodes())
+                    : row_.clients->draw(number, random)};
+      draw_.Act(at, Ask{node, RequestId(number), std::move(call)});
     }
   }
 

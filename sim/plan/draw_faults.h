@@ -72,6 +72,8 @@ struct Drawer {
   Duration active = 0;
   // Little fails but what befalls leaders.
   bool is_quiet = false;
+  // The run has a held link in place of most other faults.
+  bool holds_link = false;
   // False where --liars fixes how many nodes are Byzantine.
   bool may_add_byzantine = false;
 };
@@ -98,6 +100,12 @@ struct LateMessages {
 void IsolateWithLateMessages(Drawer& draw, const LateMessages& late);
 // That, in some seeds of the other modes. Returns the node.
 std::optional<NodeId> DrawLateDuplicates(Drawer& draw);
+// Sets no part of the plan. A run with a held link needs so many timeouts of faults.
+bool DrawWhetherLinkIsHeld(Drawer& draw, uint64_t one_in);
+inline constexpr int64_t kHeldLinkTimeouts = 32;
+// Replaces the faults of the network and the crashes by a held link (held_link.h) and by leader
+// changes, so it comes after them. Returns the link's rule, if two nodes are correct.
+std::optional<Rule> DrawHeldLink(Drawer& draw, Duration timeout);
 // Which adversaries the liars play.
 void DrawAdversaries(Drawer& draw);
 // How much memory a node may use. Before all that depends on it.

@@ -30,12 +30,14 @@ class PlanDrawer : private Drawer {
     if (DrawPatient(*this, options_) || DrawOverload(*this, options_) ||
         DrawTimeFaults(*this, options_))
       return std::move(plan);
+    holds_link = MayHoldLink() && DrawWhetherLinkIsHeld(*this, /*one_in=*/32);
     DrawWhoFails();
     DrawNewNodes();
     DrawShares();
     DrawTimes();
     if (options_.etcd) DrawEtcdTimes();
-    DrawHours();
+    if (!holds_link) DrawHours();
+    if (holds_link && HasLeader()) MakeTimeForHeldLink();
     DrawRaftFormat();
     const bool has_grants = DrawProtocol();
     const bool may_bring_liars = !LiarsOf(options_, /*f=*/0).has_value();
@@ -56,12 +58,12 @@ class PlanDrawer : private Drawer {
     if (lasts_hours_) LimitDrift();
     DrawClockJumps(*this);
     DrawFalseClocks(*this);
-    DrawJoins(*this);
+    if (!holds_link) DrawJoins(*this);
     DrawPauses(*this);
     // Byzantine nodes need a cluster that works, to have something to attack.
     is_quiet = HasLeader() &&
                Choose(Decision::kIsQuiet, 4) >= (plan.tampers ? 2u : 3u);
-    if (is_quiet) MakeQuiet();
+    if (is_quiet || holds_link) MakeQuiet();
     // Only then is NoEarlyExpiry checked.
     if (plan.corners && is_quiet && !plan.liars.empty()) MakeClocksTrue();
     DrawLeaders(*this);
@@ -84,6 +86,7 @@ class PlanDrawer : private Drawer {
     DrawAdversaries(*this);
     if (plan.corners) DrawCorners(*this);
     if (plan.corners) DrawAimedFaults(*this);
+    if (holds_link) DrawHeldLink(*this, plan.config.raft.election_timeout);
     return std::move(plan);
   }
 
@@ -184,7 +187,7 @@ class PlanDrawer : private Drawer {
     if (!mode.survives_liars) liars = 0;
     liars = LiarsOf(options_, budget).value_or(liars);
     const bool adds_liars = plan.tampers && options_.changes && liars == 0;
-    int rest = adds_liars ? 0 : std::max(budget - liars, 0);
+    int rest = adds_liars || holds_link ? 0 : std::max(budget - liars, 0);
     const auto amnesiacs = static_cast<int>(
         Choose(Decision::kAmnesiacCount, static_cast<uint64_t>(rest + 1)));
     if (mode.survives_lost_disks) rest -= amnesiacs;
@@ -425,6 +428,18 @@ class PlanDrawer : private Drawer {
     config.raft.heartbeat_interval = config.raft.election_timeout / 5;
     config.bracha.scrub_interval *= 1'000;
     config.bracha.forget_interval *= 1'000;
+  }
+
+  // Priorities would reorder the held messages.
+  bool MayHoldLink() const {
+    return plan.corners && !options_.hours.has_value() &&
+           !options_.writes.has_value() && options_.schedule != Schedule::kPct;
+  }
+
+  void MakeTimeForHeldLink() {
+    active =
+        std::max(active, kHeldLinkTimeouts * plan.config.raft.election_timeout);
+    plan.heal_at = Time(active);
   }
 
   // Correct clocks stay within seconds of the true time.

@@ -68,7 +68,9 @@ class RequestDrawer {
       DrawEtcd();
     }
     DrawWritesAfterLoss();
-    if (const std::optional<NodeId> victim = DrawPhaseFaults(draw_)) {
+    if (draw_.holds_link) {
+      AskSteadily(replicas_.front(), /*requests=*/32);
+    } else if (const std::optional<NodeId> victim = DrawPhaseFaults(draw_)) {
       AskSteadily(*victim, /*requests=*/16);
     } else if (const std::optional<NodeId> laggard =
                    is_bulky_ ? std::nullopt : DrawLaggard(draw_)) {

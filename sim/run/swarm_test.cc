@@ -299,6 +299,7 @@ TEST(SwarmTest, EveryFaultStrikesInATwentiethOfTheSeedsAndMostDeliver) {
     const uint64_t often = fault == FaultName::kFullShare    ? 1'000
                            : fault == FaultName::kMemoryFlip ? 200
                            : fault == FaultName::kOverload   ? 100
+                           : fault == FaultName::kHeldLink   ? 100
                                                              : 20;
     EXPECT_GE(struck[i] * often, seeds) << FaultNameText(fault);
   }

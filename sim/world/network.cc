@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
+#include "sim/plan/held_link.h"
 #include "sim/world/message_size.h"
 
 namespace distdb::sim {
@@ -40,6 +41,8 @@ Arrivals Network::ArrivalsBy(const Rule& rule, Time now, size_t link) const {
     return moment.has_value() && *moment > now ? *moment : calm + rule.delay;
   };
   if (rule.again.has_value()) faults_->Count(FaultName::kLateDuplicate);
+  if (HoldsLink(rule) && now < *rule.arrives)
+    faults_->Count(FaultName::kHeldLink);
   arrivals.copies =
       rule.again.has_value() ? 2 : std::min(rule.copies, uint32_t{2});
   arrivals.at[0] = at(rule.arrives);
