@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -29,7 +30,7 @@ class JsonBuilder
  public:
   static constexpr size_t kDepthMax = 200;
 
-  JsonBuilder() { open_.reserve(8); }
+  explicit JsonBuilder(bool sorts = true) : sorts_(sorts) { open_.reserve(8); }
 
   bool Null() { return Add(JsonKind::kNull, ""); }
   bool Bool(bool is) { return Add(JsonKind::kBool, is ? "true" : "false"); }
@@ -46,7 +47,7 @@ class JsonBuilder
   bool StartObject() { return Open(JsonKind::kObject); }
   bool StartArray() { return Open(JsonKind::kArray); }
   bool EndObject(SizeType size) {
-    open_.back()->SortMembers();
+    if (sorts_) open_.back()->SortMembers();
     return EndArray(size);
   }
   bool EndArray(SizeType /*size*/) {
@@ -75,6 +76,7 @@ class JsonBuilder
     return !is_too_deep();
   }
 
+  const bool sorts_;
   JsonValue root_;
   std::vector<JsonValue*> open_;
   std::string key_;
@@ -129,10 +131,84 @@ std::string DescribeJsonString(const std::string& text) {
                       "\"");
 }
 
-std::string DescribeNestedJson(const JsonValue& value) {
-  return value.kind == JsonKind::kObject
-             ? absl::StrCat("{", DescribeJson(value), "}")
-             : DescribeJson(value);
+std::string DescribeItems(const JsonValue& list) {
+  return absl::StrJoin(list.items, " ",
+                       [](std::string* out, const JsonValue& item) {
+                         *out += DescribeNestedJson(item);
+                       });
+}
+
+// A set, tuple, map or big integer in the Informal Trace Format.
+std::optional<std::string> DescribeTagged(const JsonValue& value) {
+  if (const JsonValue* const set = TaggedList(value, "#set"))
+    return absl::StrCat("{", DescribeItems(*set), "}");
+  if (const JsonValue* const tuple = TaggedList(value, "#tup"))
+    return absl::StrCat("(", DescribeItems(*tuple), ")");
+  if (const JsonValue* const pairs = MapPairs(value)) {
+    const auto describe = [](std::string* out, const JsonValue& pair) {
+      absl::StrAppend(out, DescribeNestedJson(pair.items[0]), "→",
+                      DescribeNestedJson(pair.items[1]));
+    };
+    return absl::StrCat("{", absl::StrJoin(pairs->items, " ", describe), "}");
+  }
+  const JsonValue* const big = value.Find("#bigint");
+  if (big == nullptr || value.items.size() != 1 || big->text.empty())
+    return std::nullopt;
+  return Printable(big->text, SIZE_MAX);
+}
+
+std::string DescribeMembers(const JsonValue& object) {
+  std::vector<std::string> parts;
+  const JsonValue* const type = object.Find("type");
+  if (type != nullptr) parts.push_back(DescribeNestedJson(*type));
+  for (const JsonValue* const item : MembersInOrder(object)) {
+    if (item == type) continue;
+    parts.push_back(absl::StrCat(DescribeJsonString(item->key), "=",
+                                 DescribeNestedJson(*item)));
+  }
+  return absl::StrJoin(parts, " ");
+}
+
+using JsonKeys = std::vector<std::string>;
+// By the sorted keys and the `type`. The type "" stands for any.
+using FieldOrders = std::map<std::pair<JsonKeys, std::string>, JsonKeys>;
+
+FieldOrders& KnownFieldOrders() {
+  static auto& orders = *new FieldOrders();
+  return orders;
+}
+
+thread_local int field_order_users = 0;
+
+JsonKeys KeysOfJson(const JsonValue& object) {
+  JsonKeys keys;
+  for (const JsonValue& item : object.items) keys.push_back(item.key);
+  return keys;
+}
+
+std::string TypeOfJson(const JsonValue& object) {
+  const JsonValue* const type = object.Find("type");
+  return type == nullptr ? "" : type->text;
+}
+
+void NoteOrderOfMembers(const JsonValue& value) {
+  constexpr size_t kOrdersMax = 10'000;
+  constexpr size_t kFieldsMax = 64;
+  for (const JsonValue& item : value.items) NoteOrderOfMembers(item);
+  if (value.kind != JsonKind::kObject || value.items.size() > kFieldsMax ||
+      KnownFieldOrders().size() >= kOrdersMax)
+    return;
+  const JsonKeys keys = KeysOfJson(value);
+  // A node receives sorted keys, and may only pass them on. Numbers are the keys of a map.
+  const auto is_number = [](const std::string& key) {
+    return std::ranges::all_of(key, absl::ascii_isdigit);
+  };
+  if (std::ranges::is_sorted(keys) || std::ranges::all_of(keys, is_number))
+    return;
+  JsonKeys sorted = keys;
+  std::ranges::sort(sorted);
+  KnownFieldOrders().try_emplace({sorted, TypeOfJson(value)}, keys);
+  KnownFieldOrders().try_emplace({sorted, ""}, keys);
 }
 
 }  // namespace
@@ -194,26 +270,67 @@ absl::StatusOr<JsonValue> ParseJson(absl::string_view text) {
 
 std::string DescribeJson(const JsonValue& value) {
   if (value.kind == JsonKind::kString) return DescribeJsonString(value.text);
-  std::vector<std::string> parts;
-  if (value.kind == JsonKind::kArray) {
-    for (const JsonValue& item : value.items)
-      parts.push_back(DescribeNestedJson(item));
-    return absl::StrCat("[", absl::StrJoin(parts, " "), "]");
-  }
+  if (value.kind == JsonKind::kArray)
+    return absl::StrCat("[", DescribeItems(value), "]");
   if (value.kind != JsonKind::kObject) return value.Text();
-  const JsonValue* const type = value.Find("type");
-  if (type != nullptr) parts.push_back(DescribeNestedJson(*type));
-  for (const JsonValue& item : value.items) {
-    if (&item == type) continue;
-    parts.push_back(absl::StrCat(DescribeJsonString(item.key), "=",
-                                 DescribeNestedJson(item)));
-  }
-  return absl::StrJoin(parts, " ");
+  std::optional<std::string> tagged = DescribeTagged(value);
+  return tagged.has_value() ? *std::move(tagged) : DescribeMembers(value);
+}
+
+std::string DescribeNestedJson(const JsonValue& value) {
+  if (value.kind != JsonKind::kObject) return DescribeJson(value);
+  std::optional<std::string> tagged = DescribeTagged(value);
+  return tagged.has_value() ? *std::move(tagged)
+                            : absl::StrCat("{", DescribeMembers(value), "}");
 }
 
 std::string DescribeJsonText(absl::string_view text) {
   const absl::StatusOr<JsonValue> value = ParseJson(text);
-  return value.ok() ? DescribeJson(*value) : absl::CEscape(text);
+  if (!value.ok()) return absl::CEscape(text);
+  if (WrittenFieldOrder::IsInUse()) NoteFieldOrder(text);
+  return DescribeJson(*value);
+}
+
+const JsonValue* TaggedList(const JsonValue& value, absl::string_view tag) {
+  const JsonValue* const list =
+      value.items.size() == 1 ? value.Find(tag) : nullptr;
+  return list != nullptr && list->kind == JsonKind::kArray ? list : nullptr;
+}
+
+const JsonValue* MapPairs(const JsonValue& value) {
+  const auto is_pair = [](const JsonValue& item) {
+    return item.kind == JsonKind::kArray && item.items.size() == 2;
+  };
+  const JsonValue* const list = TaggedList(value, "#map");
+  return list != nullptr && std::ranges::all_of(list->items, is_pair) ? list
+                                                                      : nullptr;
+}
+
+WrittenFieldOrder::WrittenFieldOrder() { ++field_order_users; }
+WrittenFieldOrder::~WrittenFieldOrder() { --field_order_users; }
+bool WrittenFieldOrder::IsInUse() { return field_order_users > 0; }
+
+void NoteFieldOrder(absl::string_view json) {
+  rapidjson::MemoryStream input(json.data(), json.size());
+  JsonBuilder builder(/*sorts=*/false);
+  if (rapidjson::Reader().Parse<rapidjson::kParseNumbersAsStringsFlag>(input,
+                                                                       builder))
+    NoteOrderOfMembers(builder.Take());
+}
+
+std::vector<const JsonValue*> MembersInOrder(const JsonValue& object) {
+  std::vector<const JsonValue*> members;
+  for (const JsonValue& item : object.items) members.push_back(&item);
+  if (!WrittenFieldOrder::IsInUse()) return members;
+  const FieldOrders& orders = KnownFieldOrders();
+  const JsonKeys keys = KeysOfJson(object);
+  auto order = orders.find({keys, TypeOfJson(object)});
+  if (order == orders.end()) order = orders.find({keys, ""});
+  if (order == orders.end()) return members;
+  std::ranges::stable_sort(members, {}, [&](const JsonValue* member) {
+    return std::ranges::find(order->second, member->key);
+  });
+  return members;
 }
 
 std::string Printable(absl::string_view text, size_t bytes_max) {

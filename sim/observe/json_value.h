@@ -33,10 +33,34 @@ struct JsonValue {
 
 absl::StatusOr<JsonValue> ParseJson(absl::string_view text);
 
-// For diagrams. An object with a type reads `Vote term=2 log=[1 2]`.
+// For diagrams. An object with a type reads `Vote term=2 log=[1 2]`. In the Informal Trace Format,
+// a set reads `{1 2}`, a map `{0→5 1→6}` and a tuple `(1 2)`.
 std::string DescribeJson(const JsonValue& value);
-// The same, or the escaped text if that is not JSON.
+// The same, with braces around an object.
+std::string DescribeNestedJson(const JsonValue& value);
+// As DescribeJson, or the escaped text if that is not JSON.
 std::string DescribeJsonText(absl::string_view text);
+
+// The list in {"#set": […]}, for the tag "#set". Null for any other value.
+const JsonValue* TaggedList(const JsonValue& value, absl::string_view tag);
+// The [key, value] pairs of a {"#map": […]}. Null for any other value.
+const JsonValue* MapPairs(const JsonValue& value);
+
+// While one of these exists, descriptions list an object's members in the order in which
+// NoteFieldOrder first saw them. Otherwise they are sorted, so that no report depends on it.
+class WrittenFieldOrder {
+ public:
+  WrittenFieldOrder();
+  WrittenFieldOrder(const WrittenFieldOrder&) : WrittenFieldOrder() {}
+  WrittenFieldOrder& operator=(const WrittenFieldOrder&) = default;
+  ~WrittenFieldOrder();
+
+  static bool IsInUse();
+};
+// Remembers the order of the keys of each object in `json`, for up to 10,000 sets of keys.
+void NoteFieldOrder(absl::string_view json);
+// An object's members, in the order of descriptions.
+std::vector<const JsonValue*> MembersInOrder(const JsonValue& object);
 
 bool IsUtf8Text(absl::string_view text);
 

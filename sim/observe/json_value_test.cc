@@ -45,5 +45,23 @@ TEST(JsonValueTest, DescribesAMessageByItsTypeWithoutControlCharacters) {
             R"(Vote by=a log=[{v="\033"}] term=2)");
 }
 
+TEST(JsonValueTest, DescribesSetsMapsAndTuples) {
+  EXPECT_EQ(
+      DescribeJsonText(
+          R"({"a":{"#map":[[{"#tup":[0,1]},{"#set":[{"#bigint":"7"}]}]]}})"),
+      "a={(0 1)→{7}}");
+  EXPECT_EQ(DescribeJsonText(R"({"#map":[1]})"), R"("#map"=[1])");
+}
+
+TEST(JsonValueTest, OnlyDescriptionsForAViewKeepTheWrittenOrder) {
+  NoteFieldOrder(R"([{"type":"A","z":1,"y":{"n":2,"m":3}}])");
+  const std::string sorted = R"({"type":"A","y":{"m":3,"n":2},"z":1})";
+  EXPECT_EQ(DescribeJsonText(sorted), "A y={m=3 n=2} z=1");
+  const WrittenFieldOrder order;
+  EXPECT_EQ(DescribeJsonText(sorted), "A z=1 y={n=2 m=3}");
+  EXPECT_EQ(DescribeJsonText(R"({"type":"C","y":1,"z":2})"), "C z=2 y=1");
+  EXPECT_EQ(ParseJson(sorted)->Text(), sorted);
+}
+
 }  // namespace
 }  // namespace distdb::sim
