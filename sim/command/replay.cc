@@ -14,9 +14,11 @@
 #include "sim/choice/tape_text.h"
 #include "sim/command/answers.h"
 #include "sim/command/program.h"
+#include "sim/narration/columns.h"
 #include "sim/narration/terminal.h"
 #include "sim/narration/violation_mark.h"
 #include "sim/observe/describe.h"
+#include "sim/observe/json_value.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/describe_plan.h"
 #include "sim/run/hash_trail.h"
@@ -123,6 +125,7 @@ int Refuse(const absl::Status& why) {
 }  // namespace
 
 int ReplaySeed(const Flags& flags) {
+  const WrittenFieldOrder field_order;
   Answers answers;
   if (const absl::Status loaded = answers.Load(flags); !loaded.ok()) {
     return Refuse(loaded);
@@ -137,9 +140,10 @@ int ReplaySeed(const Flags& flags) {
         absl::StrCat("--trace: ", answers.name(), " has no trace, because ",
                      WhyUntraced(plan), "; try another seed or --mode")));
   }
-  Print(DescribePlan(plan));
+  const Terminal terminal = LookAtTerminal();
+  Print(WrapLines(SummarizeCluster(plan), terminal.width));
   std::fputs(TellMissing(flags.views.focus, plan.nodes()).c_str(), stderr);
-  Views views(flags.views, LookAtTerminal(), &plan, ValueNames(), {},
+  Views views(flags.views, terminal, &plan, ValueNames(), {},
               MarkOf(answers, flags));
   HashTrail trail;
   std::vector<Observer*> watching = views.observers();
@@ -150,6 +154,7 @@ int ReplaySeed(const Flags& flags) {
   Tape tape;
   RunResult result = answers.Run(flags.run, watching,
                                  flags.write_tape.empty() ? nullptr : &tape);
+  Print(WrapLines(SummarizeFaults(plan, result.faults), terminal.width));
   std::string explanation;
   if (result.violation.has_value()) {
     explanation =

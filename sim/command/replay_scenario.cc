@@ -4,11 +4,13 @@
 #include <optional>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "sim/command/exec.h"
 #include "sim/command/program.h"
 #include "sim/narration/value_names.h"
+#include "sim/observe/json_value.h"
 #include "sim/plan/describe_plan.h"
 #include "sim/run/hash_trail.h"
 #include "sim/scenario/load.h"
@@ -114,9 +116,12 @@ void Run(const ReplayOptions& options, const Scenario& scenario,
   }
   if (result.run.violation.has_value()) {
     const Violation& violation = *result.run.violation;
-    absl::StrAppend(&output.out, violation.what,
-                    violation.what == violation.Summary() ? ".\n" : "\n",
-                    explanation);
+    const bool needs_period = violation.what == violation.Summary() &&
+                              !absl::EndsWith(violation.what, ".");
+    // A transcript ends with it already.
+    if (!options.views.transcript || options.views.lanes)
+      absl::StrAppend(&output.out, violation.what, needs_period ? ".\n" : "\n");
+    output.out += explanation;
   }
   for (const std::string& warning : UnfiredActions(scenario, result.run)) {
     absl::StrAppend(&output.err, "warning: ", warning, "\n");
@@ -134,6 +139,7 @@ void Run(const ReplayOptions& options, const Scenario& scenario,
 }  // namespace
 
 ReplayOutput ReplayScenario(const ReplayOptions& options) {
+  const WrittenFieldOrder field_order;
   ReplayOutput output;
   const absl::StatusOr<Scenario> scenario = LoadScenario(options.path);
   if (!scenario.ok()) {

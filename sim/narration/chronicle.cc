@@ -28,6 +28,18 @@ void NoteInstance(const InstanceId& id, std::vector<InstanceId>& instances) {
   if (place == instances.end() || *place != id) instances.insert(place, id);
 }
 
+// A HELLO or a comparison has the number of a query in its place.
+InstanceId InstanceOf(const Message& message) {
+  const bool has_none =
+      message.kind == MessageKind::kHello || IsComparison(message.kind);
+  return has_none ? InstanceId() : message.instance;
+}
+
+bool IsFaultOrItsEnd(Kind kind) {
+  return kind == Kind::kRestart || kind == Kind::kJoin ||
+         kind == Kind::kCrash || kind >= Kind::kPause;
+}
+
 }  // namespace
 
 absl::string_view HappeningKindName(Kind kind) {
@@ -55,6 +67,7 @@ absl::string_view HappeningKindName(Kind kind) {
                                                  "Byzantine receive",
                                                  "deferred send",
                                                  "reply",
+                                                 "omitted",
                                                  "pause",
                                                  "resume",
                                                  "disk fills",
@@ -81,7 +94,8 @@ Chronicle::Chronicle(const Plan* plan, ValueNames names, const Focus& focus,
       base_(static_cast<size_t>(plan->nodes())),
       state_(base_.size()),
       last_(base_.size(), Arrow::kNone),
-      unsynced_(base_.size()) {}
+      unsynced_(base_.size()),
+      background_(DeclarationOf(plan->config.mode)) {}
 
 Happening& Chronicle::Add(Kind kind, Time at, std::optional<NodeId> node,
                           std::string text) {
@@ -97,9 +111,20 @@ Happening& Chronicle::Add(Kind kind, Time at, std::optional<NodeId> node,
 }
 
 void Chronicle::LetGoOfOldest() {
-  const Happening& oldest = happenings_.front();
-  if (oldest.node.has_value()) {
+  Happening& oldest = happenings_.front();
+  const bool is_kept = first_ < start_max_ || (IsFaultOrItsEnd(oldest.kind) &&
+                                               start_.size() < 2 * start_max_);
+  if (is_kept) {
+    if (oldest.node.has_value()) CloseGap(*oldest.node, oldest.at);
+    start_indexes_[first_] = start_.size();
+    start_.push_back(std::move(oldest));
+  } else if (oldest.node.has_value() && start_max_ == 0) {
     Apply(oldest.changes, base_[oldest.node->value()]);
+  } else if (oldest.node.has_value()) {
+    Gap& gap = gaps_[*oldest.node];
+    ++gap.happenings;
+    for (StateChange& change : oldest.changes)
+      gap.changes[change.line] = std::move(change.value);
   }
   happenings_.pop_front();
   ++first_;
@@ -109,9 +134,50 @@ void Chronicle::LetGoOfOldest() {
   while (!arrows_.empty() && arrows_.front().fate != Fate::kSent &&
          is_gone(arrows_.front().said_by) &&
          is_gone(arrows_.front().heard_by)) {
+    Arrow& arrow = arrows_.front();
+    if (start_indexes_.contains(arrow.said_by) ||
+        start_indexes_.contains(arrow.heard_by))
+      start_arrows_.push_back(std::move(arrow));
     arrows_.pop_front();
     ++first_arrow_;
   }
+}
+
+void Chronicle::CloseGap(NodeId node, Time at) {
+  const Gap gap = std::exchange(gaps_[node], Gap());
+  if (gap.happenings == 0) return;
+  omitted_ += gap.happenings;
+  Happening& happening = start_.emplace_back();
+  happening.kind = Kind::kOmitted;
+  happening.at = at;
+  happening.node = node;
+  happening.text = absl::StrCat("… ", gap.happenings, " events omitted");
+  for (const auto& [line, value] : gap.changes)
+    happening.changes.push_back({line, value});
+}
+
+void Chronicle::PrependStart() {
+  if (start_.empty()) return;
+  for (const NodeId node : NodeSet::FirstN(plan_->nodes()))
+    CloseGap(node, happenings_.front().at);
+  const auto renumber = [this](uint64_t& number) {
+    if (number != Arrow::kNone && number >= first_) {
+      number = number - first_ + start_.size();
+      return;
+    }
+    const auto found = start_indexes_.find(number);
+    number = found == start_indexes_.end() ? Arrow::kNone : found->second;
+  };
+  arrows_.insert(arrows_.begin(), std::move_iterator(start_arrows_.begin()),
+                 std::move_iterator(start_arrows_.end()));
+  for (Arrow& arrow : arrows_) {
+    renumber(arrow.said_by);
+    renumber(arrow.heard_by);
+  }
+  happenings_.insert(happenings_.begin(), std::move_iterator(start_.begin()),
+                     std::move_iterator(start_.end()));
+  first_ = 0;
+  start_.clear();
 }
 
 void Chronicle::NoteState(NodeId node, Happening* happening) {
@@ -131,7 +197,7 @@ void Chronicle::Describe(const Event& event, NodeId node,
   if (const auto* receive = std::get_if<Receive>(&event)) {
     text = absl::StrCat("receives ", MessagePhrase(receive->message, names_),
                         " from ", sim::Describe(receive->from));
-    NoteInstance(receive->message.instance, happening.instances);
+    NoteInstance(InstanceOf(receive->message), happening.instances);
   } else if (const auto* request = std::get_if<Request>(&event)) {
     text =
         absl::StrCat("receives a request: ", CommandPhrase(request->command));
@@ -210,7 +276,7 @@ void Chronicle::DescribeEffects(NodeId node, const Effects& effects,
              readies ? Since(ledger_.WhyReady(node, record.instance)) : ""));
   }
   const auto say = [&](absl::string_view when, const Envelope& envelope) {
-    NoteInstance(envelope.message.instance, happening.instances);
+    NoteInstance(InstanceOf(envelope.message), happening.instances);
     tell(when, absl::StrCat(MessagePhrase(envelope.message, names_), " -> ",
                             NodeNames(envelope.to)));
   };
@@ -272,6 +338,11 @@ void Chronicle::OnStep(Time at, NodeId node, const Event& event,
   ledger_.OnStep(node, event, effects);
   const std::optional<uint64_t> arriving =
       std::exchange(arriving_, std::nullopt);
+  if (arriving.has_value() && *arriving >= first_arrow_ &&
+      arrows_[*arriving - first_arrow_].folded)
+    folded_arrivals_.Add(node, *arriving);
+  folded_arrivals_.OnStep(node, event, effects);
+  if (!effects.replies.empty()) Unfold(node);
   if (!IsCovered(at, events_.steps())) {
     NoteDisk(node, event, effects);
     if (!HasBegun(at)) NoteState(node, nullptr);
@@ -300,14 +371,14 @@ uint64_t Chronicle::SayingOf(Time at, const Transmission& transmission,
     // What a liar says at one moment to several is one point.
     if (before.at == at && (!transmission.lie || before.text == text)) {
       if (before.kind == Kind::kLeaves) {
-        NoteInstance(message.instance, before.instances);
+        NoteInstance(InstanceOf(message), before.instances);
       }
       return last;
     }
   }
   Happening& said = Add(transmission.lie ? Kind::kLie : Kind::kLeaves, at,
                         transmission.from, std::move(text));
-  NoteInstance(message.instance, said.instances);
+  NoteInstance(InstanceOf(message), said.instances);
   return next() - 1;
 }
 
@@ -326,7 +397,7 @@ void Chronicle::OnTransmission(Time at, const Transmission& transmission,
       Happening& heard = Add(Kind::kLiarHears, at, transmission.to,
                              absl::StrCat("receives ", phrase, " from ",
                                           sim::Describe(transmission.from)));
-      NoteInstance(message.instance, heard.instances);
+      NoteInstance(InstanceOf(message), heard.instances);
       heard_by = next() - 1;
     }
     return End(at, transmission, heard_by);
@@ -336,15 +407,18 @@ void Chronicle::OnTransmission(Time at, const Transmission& transmission,
   arrow.kind = message.kind;
   arrow.from = transmission.from;
   arrow.to = transmission.to;
-  arrow.instance = message.instance;
+  arrow.instance = InstanceOf(message);
   const bool is_json = CarriesJson(message.kind);
-  if (!is_json) arrow.value = names_.Name(message);
+  if (!is_json && !IsComparison(message.kind))
+    arrow.value = names_.Name(message);
   if (is_json || CarriesNumbers(message.kind)) arrow.phrase = phrase;
   arrow.content = DetailPhrase(
       message, transmission.lie ? originals_.Find(message) : nullptr);
   arrow.copy = transmission.fate == Fate::kDuplicated;
   arrow.fate = arrow.copy ? Fate::kSent : transmission.fate;
   arrow.lie = transmission.lie;
+  arrow.upkeep = IsUpkeep(transmission, message, recovering_);
+  arrow.folded = background_.Folds(transmission, message.kind);
   arrow.forged = transmission.lie && message.kind == MessageKind::kSend &&
                  message.instance.origin != transmission.from;
   arrow.said = at;
@@ -390,6 +464,7 @@ void Chronicle::OnStart(Time at, NodeId node,
   ledger_.OnStart(node, records);
   const bool is_first = !started_.Contains(node) && records.empty();
   started_.Insert(node);
+  if (!records.empty()) recovering_.Insert(node);
   if (!IsCovered(at, events_.steps())) {
     if (!HasBegun(at)) NoteState(node, nullptr);
     return;
@@ -416,6 +491,11 @@ void Chronicle::OnCrash(Time at, NodeId node, Token lost_from) {
   const std::vector<Record> lost = ledger_.OnCrash(node, lost_from);
   unsynced_[node.value()].clear();
   std::vector<StateChange> changes = state_[node.value()].Look(nullptr, names_);
+  Reported& reported = reported_[node];
+  reported.state_lines.merge(std::exchange(reported.decided_lines, {}));
+  for (const auto& [line, value] : std::exchange(reported.state_lines, {}))
+    changes.push_back({line, ""});
+  folded_arrivals_.OnCrash(node);
   if (!IsCovered(at, events_.steps())) {
     if (!HasBegun(at)) base_[node.value()].clear();
     return;
@@ -445,17 +525,58 @@ void Chronicle::OnPartition(Time at, NodeSet side, NodeSet rest, bool begins,
 
 void Chronicle::OnIncident(Time at, NodeId node, Incident incident,
                            Duration by) {
+  if (incident == Incident::kDiskForgets) recovering_.Insert(node);
   if (!IsCovered(at, events_.steps())) return;
   const int kind = static_cast<int>(Kind::kPause) + static_cast<int>(incident);
   Add(static_cast<Kind>(kind), at, node, IncidentPhrase(incident, by));
 }
 
-void Chronicle::OnDecision(Time at, NodeId /*node*/, absl::string_view slot,
+void Chronicle::Unfold(NodeId node) {
+  for (const auto& cause : folded_arrivals_.TakeCauses(node)) {
+    if (cause.arrival >= first_arrow_)
+      arrows_[cause.arrival - first_arrow_].folded = false;
+  }
+}
+
+Happening* Chronicle::NoteOutput(Time at, NodeId node,
+                                 std::vector<StateChange> changes) {
+  if (!HasBegun(at)) Apply(changes, base_[node.value()]);
+  const uint64_t last = last_[node.value()];
+  if (!IsCovered(at, events_.steps()) || last == Arrow::kNone || last < first_)
+    return nullptr;
+  Happening& step = happenings_[last - first_];
+  std::ranges::move(changes, std::back_inserter(step.changes));
+  return &step;
+}
+
+void Chronicle::OnDecision(Time at, NodeId node, absl::string_view slot,
                            absl::string_view value) {
-  if (!IsCovered(at, events_.steps()) || happenings_.empty()) return;
-  Happening& step = happenings_.back();
-  step.deliveries.push_back(DecisionPhrase(slot, value));
-  step.effects.push_back("decides " + step.deliveries.back());
+  const std::string line = "decided|" + ValuePhrase(slot);
+  std::string& decided = reported_[node].decided_lines[line];
+  if (!decided.empty()) decided = "again: ";
+  decided += ValuePhrase(value);
+  Unfold(node);
+  Happening* const step = NoteOutput(at, node, {{line, decided}});
+  if (step == nullptr) return;
+  step->decided.push_back({std::string(slot), std::string(value)});
+  step->deliveries.push_back(DecisionPhrase(slot, value));
+  step->effects.push_back("decides " + step->deliveries.back());
+}
+
+void Chronicle::OnNodeState(Time at, NodeId node, absl::string_view state) {
+  Reported& reported = reported_[node];
+  const std::string text = reported.state.Update(state);
+  // A crash has removed the lines, so after it an unchanged state adds them.
+  if (text.empty() && !reported.state_lines.empty()) return;
+  const StateLines before =
+      std::exchange(reported.state_lines, reported.state.Lines());
+  Happening* const step =
+      NoteOutput(at, node, Changes(before, reported.state_lines));
+  if (text.empty()) return;
+  Unfold(node);
+  if (step == nullptr) return;
+  step->states.push_back(text);
+  step->effects.push_back("state: " + text);
 }
 
 void Chronicle::OnHeal(Time at) {
@@ -465,6 +586,7 @@ void Chronicle::OnHeal(Time at) {
 }
 
 void Chronicle::Finish() {
+  PrependStart();
   std::vector<Duration> transits;
   for (const Arrow& arrow : arrows_) {
     if (arrow.fate == Fate::kReceived && arrow.ended > arrow.said) {

@@ -14,7 +14,8 @@
 // Bounded: of a longer run the last `happenings_max` happenings are kept, with
 // their arrows; what is older is folded into `base`. Of the focus its
 // stretch is looked at, and no more: who draws leaves out the rest. With a
-// ViolationMark, it stops once it is full and a tenth of it follows the mark.
+// ViolationMark, it stops once it is full and a tenth of it follows the mark. KeepStart adds
+// the start of the run and its faults.
 
 #ifndef DISTDB_SIM_NARRATION_CHRONICLE_H_
 #define DISTDB_SIM_NARRATION_CHRONICLE_H_
@@ -32,10 +33,13 @@
 #include "absl/types/span.h"
 #include "core/node_set.h"
 #include "sim/narration/focus.h"
+#include "sim/narration/folded_arrivals.h"
 #include "sim/narration/replica_state.h"
+#include "sim/narration/reported_state.h"
 #include "sim/narration/value_names.h"
 #include "sim/narration/violation_mark.h"
 #include "sim/narration/vote_ledger.h"
+#include "sim/observe/json_value.h"
 #include "sim/observe/observer.h"
 #include "sim/observe/originals.h"
 #include "sim/plan/plan.h"
@@ -70,6 +74,7 @@ struct Happening {
     kLiarHears,
     kLeaves,  // What waited for the disk leaves, between two steps.
     kReply,
+    kOmitted,  // Stands for a node's happenings that are not kept.
     // In the order of Incident.
     kPause,
     kGoesOn,
@@ -92,7 +97,10 @@ struct Happening {
   std::vector<std::string> effects;
   std::vector<InstanceId> instances;    // What it is about, ascending.
   std::vector<InstanceId> delivered;    // What it delivers.
-  std::vector<std::string> deliveries;  // The same: "0:1 = a".
+  std::vector<std::string> deliveries;  // The same, and decisions: "0:1 = a".
+  std::vector<Decider::Decided> decided;
+  std::vector<std::string>
+      states;  // What each reported state changes: "term=2".
   bool convicts = false;
   RequestId request;  // Of a reply.
   std::vector<StateChange> changes;
@@ -117,6 +125,8 @@ struct Arrow {
   bool forged = false;  // A lie: a SEND in the stream of another.
   bool copy = false;    // The second copy of a message.
   bool late = false;    // See Chronicle::Finish.
+  bool upkeep = false;  // See IsUpkeep.
+  bool folded = false;  // A background message without a visible effect.
   Time said;
   Time ended;  // When it arrived or was lost.
   // Numbers of happenings; kNone: of none that is kept.
@@ -143,10 +153,13 @@ class Chronicle : public Observer {
   void KeepAround(std::optional<ViolationMark> mark) {
     mark_ = std::move(mark);
   }
+  // Also keeps the first `happenings` of a long run, and up to as many later faults of nodes and
+  // partitions. They appear once it is finished.
+  void KeepStart(size_t happenings) { start_max_ = happenings; }
   const std::optional<ViolationMark>& mark() const { return mark_; }
   // Whether it omits all further events, in order to keep the mark.
   bool HasStopped() const {
-    return happenings_.size() == happenings_max_ &&
+    return happenings_.size() >= happenings_max_ &&
            after_mark_ > happenings_max_ / 10;
   }
 
@@ -168,6 +181,7 @@ class Chronicle : public Observer {
   void OnHeal(Time at) override;
   void OnDecision(Time at, NodeId node, absl::string_view slot,
                   absl::string_view value) override;
+  void OnNodeState(Time at, NodeId node, absl::string_view state) override;
 
   // To be called when the run is over: decides what was late.
   void Finish();
@@ -176,6 +190,8 @@ class Chronicle : public Observer {
   // `first()`; it is not 0 where older ones were let go.
   const std::deque<Happening>& happenings() const { return happenings_; }
   uint64_t first() const { return first_; }
+  // How many happenings those of Kind::kOmitted stand for.
+  uint64_t omitted() const { return omitted_; }
   const std::deque<Arrow>& arrows() const { return arrows_; }
   // By node: its state before the first happening.
   const std::vector<StateLines>& base() const { return base_; }
@@ -186,6 +202,18 @@ class Chronicle : public Observer {
   }
 
  private:
+  // What a Decider has reported.
+  struct Reported {
+    ReportedState state;
+    StateLines state_lines;
+    StateLines decided_lines;
+  };
+  // A node's happenings that were dropped since its last one in `start_`.
+  struct Gap {
+    uint64_t happenings = 0;
+    StateLines changes;  // An empty value removes the line.
+  };
+
   uint64_t next() const { return first_ + happenings_.size(); }
   // Whether what happens now is kept, and whether it is still to come.
   bool IsCovered(Time at, uint64_t event) const {
@@ -195,6 +223,12 @@ class Chronicle : public Observer {
   Happening& Add(Happening::Kind kind, Time at, std::optional<NodeId> node,
                  std::string text);
   void LetGoOfOldest();
+  void CloseGap(NodeId node, Time at);
+  void PrependStart();
+  // Adds `changes` to the node's last step and returns that, or null if it is not kept.
+  Happening* NoteOutput(Time at, NodeId node, std::vector<StateChange> changes);
+  // Shows the folded messages that have caused the outputs of the node's last step.
+  void Unfold(NodeId node);
   void Describe(const Event& event, NodeId node, Happening& happening);
   void DescribeEffects(NodeId node, const Effects& effects,
                        Happening& happening);
@@ -206,6 +240,7 @@ class Chronicle : public Observer {
   void End(Time at, const Transmission& transmission, uint64_t heard_by);
 
   const Plan* plan_;
+  const WrittenFieldOrder field_order_;
   ValueNames names_;
   VoteLedger ledger_;
   const Focus focus_;
@@ -227,8 +262,20 @@ class Chronicle : public Observer {
   std::vector<std::map<Token, InstanceId>> unsynced_;
   // Received, and its step is to follow.
   std::optional<uint64_t> arriving_;
-  NodeSet started_;  // At least once.
+  NodeSet started_;     // At least once.
+  NodeSet recovering_;  // See IsUpkeep.
   Originals originals_;
+  std::map<NodeId, Reported> reported_;
+  BackgroundMessages background_;
+  FoldedArrivals<uint64_t> folded_arrivals_;  // By the number of the arrow.
+
+  // For KeepStart, until Finish:
+  size_t start_max_ = 0;
+  std::vector<Happening> start_;
+  std::map<uint64_t, uint64_t> start_indexes_;  // By the number of a happening.
+  std::vector<Arrow> start_arrows_;
+  std::map<NodeId, Gap> gaps_;
+  uint64_t omitted_ = 0;
 };
 
 }  // namespace distdb::sim

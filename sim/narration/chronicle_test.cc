@@ -206,6 +206,33 @@ TEST(ChronicleTest, OfALongRunTheEndIsKeptAndTheSameStateReached) {
   EXPECT_EQ(StateAtEnd(*some->chronicle), StateAtEnd(*all->chronicle));
 }
 
+TEST(ChronicleTest, ALongRunMayKeepItsStartAndItsFaults) {
+  Plan plan = PlanOfSeed(2, {});
+  plan.actions.push_back(
+      {{.at = Time(plan.heal_at.value() / 2)}, Pause{*plan.Correct().begin()}});
+  Chronicle all(&plan, ValueNames());
+  Chronicle some(&plan, ValueNames(), {}, 50);
+  some.KeepStart(150);
+  Observer* const observers[] = {&all, &some};
+  SeedDriver driver(2);
+  RunPlan(plan, &driver, observers);
+  some.Finish();
+  const auto count = [](const Chronicle& chronicle, Kind kind) {
+    return std::ranges::count(chronicle.happenings(), kind, &Happening::kind);
+  };
+  EXPECT_GT(some.omitted(), 0u);
+  EXPECT_GT(count(some, Kind::kOmitted), 0);
+  for (const Kind kind :
+       {Kind::kStart, Kind::kPause, Kind::kCrash, Kind::kHeal})
+    EXPECT_EQ(count(some, kind), count(all, kind));
+  EXPECT_EQ(StateAtEnd(some), StateAtEnd(all));
+  for (const Arrow& arrow : some.arrows()) {
+    if (arrow.heard_by == Arrow::kNone) continue;
+    EXPECT_EQ(some.happenings()[arrow.heard_by].node, arrow.to);
+    EXPECT_EQ(some.happenings()[arrow.heard_by].at, arrow.ended);
+  }
+}
+
 TEST(ChronicleTest, AStretchBeginsWithTheStateBeforeIt) {
   const auto all = Watch(2);
   const uint64_t events = all->result.events;

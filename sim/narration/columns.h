@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 
@@ -18,6 +19,12 @@ int Columns(absl::string_view text);
 
 // The first `columns` of `text`, the last of them "…" where some are cut off.
 std::string CutOff(absl::string_view text, int columns);
+
+// `text` in lines of at most `columns`, broken at spaces where possible. All but the first are
+// indented by two. Requires more than two columns.
+std::vector<std::string> Wrap(absl::string_view text, int columns);
+// The same for each line of `text`. Each line of the result ends with a newline.
+std::string WrapLines(absl::string_view text, int columns);
 
 }  // namespace distdb::sim
 

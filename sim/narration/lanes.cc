@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -18,14 +19,20 @@ namespace {
 constexpr int kTimeColumns = 12;
 // Left for remarks at the right, where there is room.
 constexpr int kRemarkColumns = 22;
-// Eleven columns show a vote whole, as "●!E p0:1 a"; ten are the least.
-constexpr int kStepMin = 10;
+constexpr int kDefaultWidth = 100;
+constexpr int kStepMin = 3;
+// Eleven columns show a vote whole, as "●!E p0:1 a".
 constexpr int kStepWanted = 11;
 constexpr int kStepMax = 16;
-// The fields of a message get so many, even if the line then wraps.
-constexpr int kFieldColumns = 72;
+// A declared mode has little in its lanes, and narrows them to leave room for the fields.
+constexpr int kDeclaredStepMin = 4;
+constexpr int kDeclaredStepMax = 10;
+constexpr int kFieldColumns = 48;
+// Reactions share a line up to this length.
+constexpr int kReactionColumns = 72;
+// Of one wrapped remark. Nobody reads a snapshot in a diagram.
+constexpr size_t kRemarkLinesMax = 40;
 
-// What fits into the narrowest lane.
 absl::string_view IncidentMark(Incident incident) {
   switch (incident) {
     case Incident::kPause:
@@ -46,23 +53,31 @@ absl::string_view IncidentMark(Incident incident) {
   return "?";
 }
 
-bool IsChatter(const Transmission& transmission, const Message& message) {
-  return !transmission.lie && IsRoutine(message.kind, message.instance);
+// For a lane that is too narrow for `text`: its first word or symbol.
+std::string Abbreviated(absl::string_view text, int columns) {
+  const absl::string_view word = text.substr(0, text.find(' '));
+  if (Columns(word) <= columns) return std::string(word);
+  if (text[0] == '?' || text[0] == '=') return std::string(1, text[0]);
+  return CutOff(word, columns);
 }
 
 }  // namespace
 
 Lanes::Lanes(const LanesOptions& options, ValueNames names)
     : options_(options),
+      width_(options.width > 0 ? options.width : kDefaultWidth),
       names_(std::move(names)),
       up_(options.liars.bits() | options.up.bits()),
       started_(options.up),
       mark_(options.mark),
       lines_(options.lines_max, mark_.has_value()) {
-  const int room = options.width - kTimeColumns;
-  const int least = std::clamp(room / options.nodes, kStepMin, kStepWanted);
-  step_ = std::clamp((room - kRemarkColumns) / options.nodes, least, kStepMax);
-  if (options.declared != nullptr) step_ = kStepMin;
+  const int room = width_ - kTimeColumns;
+  const int wanted = options.declared != nullptr
+                         ? std::clamp((room - kFieldColumns) / options.nodes,
+                                      kDeclaredStepMin, kDeclaredStepMax)
+                         : std::clamp((room - kRemarkColumns) / options.nodes,
+                                      kStepWanted, kStepMax);
+  step_ = std::max(std::min(wanted, room / options.nodes), kStepMin);
 }
 
 int Lanes::Column(NodeId node) const {
@@ -85,7 +100,7 @@ Lanes::Row Lanes::NewRow(Time at) const {
 Lanes::Row& Lanes::RowFor(Time at, NodeId node) {
   const bool has_room = row_.has_value() && row_->at == at &&
                         !row_->from.has_value() && row_->receivers.empty() &&
-                        !row_->used.Contains(node);
+                        row_->reactions.empty() && !row_->used.Contains(node);
   if (!has_room) {
     Flush();
     row_ = NewRow(at);
@@ -94,11 +109,10 @@ Lanes::Row& Lanes::RowFor(Time at, NodeId node) {
   return *row_;
 }
 
-void Lanes::Put(Row& row, int column, absl::string_view text, Color color,
-                int room) const {
+void Lanes::Put(Row& row, int column, absl::string_view text,
+                Color color) const {
   size_t at = static_cast<size_t>(column);
-  const size_t end = std::min(row.cells.size(), at + static_cast<size_t>(room));
-  while (!text.empty() && at < end) {
+  while (!text.empty() && at < row.cells.size()) {
     const size_t bytes = std::min(CharacterBytes(text[0]), text.size());
     row.cells[at] = {std::string(text.substr(0, bytes)), color};
     text.remove_prefix(bytes);
@@ -106,13 +120,22 @@ void Lanes::Put(Row& row, int column, absl::string_view text, Color color,
   }
 }
 
+bool Lanes::FitsLane(absl::string_view text) const {
+  return Columns(text) < step_;
+}
+
 void Lanes::Mark(Time at, NodeId node, absl::string_view text, Color color,
                  absl::string_view remark) {
   Row& row = RowFor(at, node);
   const bool is_last =
       node.value() + 1 == static_cast<uint32_t>(options_.nodes);
-  Put(row, Column(node), text, color, is_last ? step_ : step_ - 1);
-  Remark(row, remark);
+  const int room = is_last ? step_ : step_ - 1;
+  const bool fits = Columns(text) <= room;
+  Put(row, Column(node), fits ? std::string(text) : Abbreviated(text, room),
+      color);
+  Remark(row, fits || !remark.empty()
+                  ? std::string(remark)
+                  : absl::StrCat(Describe(node), " ", text));
 }
 
 void Lanes::Remark(Row& row, absl::string_view text) const {
@@ -131,7 +154,7 @@ std::string Lanes::Label(const Transmission& transmission,
                          const Message& message) {
   std::string label(transmission.lie ? "!" : "");
   label += MessageKindLetter(message.kind);
-  if (!NamesInstance(message.kind)) return label;
+  if (!NamesInstance(message.kind) || IsComparison(message.kind)) return label;
   if (IsOfAnotherProgram(message.kind) && message.instance == InstanceId()) {
     for (const NumberField& field : NumbersOf(message.kind)) {
       absl::StrAppend(&label, " ", field.Read(message.digest));
@@ -148,7 +171,9 @@ void Lanes::OnTransmission(Time at, const Transmission& transmission,
                            const Message& message) {
   if (options_.declared != nullptr)
     return TellInFull(at, transmission, message);
-  if (IsChatter(transmission, message)) return;
+  if ((!transmission.lie && IsRoutine(message.kind, message.instance)) ||
+      IsUpkeep(transmission, message, recovering_))
+    return;
   // Also where it is not shown: a value is named as it first appears.
   const std::string label = Label(transmission, message);
   const bool to_replica = !options_.liars.Contains(transmission.to);
@@ -205,7 +230,7 @@ void Lanes::Vanish(Time at, const Transmission& transmission,
                                 : transmission.fate == Fate::kToCrashed
                                     ? "receiver down"
                                     : "lost";
-  if (row_->remark != why) Remark(*row_, why);
+  if (!absl::StrContains(row_->remark, why)) Remark(*row_, why);
 }
 
 void Lanes::Arrive(Time at, const Transmission& transmission,
@@ -241,29 +266,57 @@ void Lanes::TellInFull(Time at, const Transmission& transmission,
   if (fate == Fate::kCut) return;
   const bool is_lost = fate != Fate::kReceived;
   const bool is_late = at - sent.at > options_.declared->timeout / 2;
-  std::string phrase = MessagePhrase(message, names_);
-  const auto [last, is_new] =
-      told_.try_emplace({transmission.to, transmission.from, phrase}, is_lost);
-  const bool repeats =
-      !is_new && std::exchange(last->second, is_lost) == is_lost;
-  if (repeats && (is_lost || !(is_late || sent.is_copy))) {
-    Folded& folded = folded_[message.kind];
-    folded = {folded.count + 1, at};
-    if (row_.has_value() && !is_lost) row_->may_react.Erase(transmission.to);
-    return;
-  }
-  std::string note = is_lost ? "lost" : sent.is_copy ? "duplicate" : "";
+  Arrival arrival{at, transmission, message.kind,
+                  is_lost        ? "lost"
+                  : sent.is_copy ? "duplicate"
+                                 : "",
+                  MessagePhrase(message, names_)};
   if (is_late && !is_lost) {
-    absl::StrAppend(&note, note.empty() ? "" : ", ", "sent at ",
+    absl::StrAppend(&arrival.note, arrival.note.empty() ? "" : ", ", "sent at ",
                     Milliseconds(sent.at));
   }
-  DrawInFull(at, transmission,
-             absl::StrCat(transmission.lie ? "!" : "",
-                          note.empty() ? "" : "(" + note + ") ", phrase));
+  const bool is_background =
+      options_.declared->background_kinds[static_cast<size_t>(message.kind)];
+  const auto [last, is_new] = told_.try_emplace(
+      {transmission.to, transmission.from,
+       is_background ? std::string(MessageKindName(message.kind))
+                     : arrival.phrase},
+      is_lost);
+  const bool repeats =
+      !is_new && std::exchange(last->second, is_lost) == is_lost;
+  const bool folds =
+      is_lost ? repeats : is_background || (repeats && arrival.note.empty());
+  if (!folds) return DrawInFull(arrival);
+  Folded& folded = folded_[message.kind];
+  folded = {folded.count + 1, at};
+  if (is_lost) return;
+  if (row_.has_value()) {
+    row_->may_react.Erase(transmission.to);
+    row_->asked.Erase(transmission.to);
+  }
+  if (to_replica) folded_arrivals_.Add(transmission.to, std::move(arrival));
 }
 
-void Lanes::DrawInFull(Time at, const Transmission& transmission,
-                       const std::string& remark) {
+void Lanes::Unfold(Time at, NodeId node) {
+  for (auto& [arrival, is_likely] : folded_arrivals_.TakeCauses(node)) {
+    --folded_[arrival.kind].count;
+    const Time drawn_until =
+        row_.has_value() ? row_->at : healed_.value_or(last_at_);
+    if (arrival.at < drawn_until) {
+      absl::StrAppend(&arrival.note, arrival.note.empty() ? "" : ", ",
+                      "received at ", Milliseconds(arrival.at));
+      arrival.at = at;
+    }
+    DrawInFull(arrival);
+    if (!is_likely) row_->may_react.Erase(node);
+  }
+}
+
+void Lanes::DrawInFull(const Arrival& arrival) {
+  const auto& [at, transmission, kind, note, phrase] = arrival;
+  const std::string remark =
+      absl::StrCat(transmission.lie ? "!" : "",
+                   note.empty() ? "" : "(" + note + ") ", phrase);
   const bool joins = row_.has_value() && row_->at == at &&
                      row_->remark == remark && row_->reactions.empty() &&
                      (row_->senders == NodeSet::Of(transmission.from) ||
@@ -286,20 +339,25 @@ void Lanes::DrawInFull(Time at, const Transmission& transmission,
         transmission.lie ? Color::kBad : Color::kPlain);
 }
 
-std::string Lanes::Row::ReactionsText() const {
-  std::string text;
+std::string Lanes::Row::Text() const {
+  std::string text = remark;
   for (const auto& [nodes, verb, object] : reactions) {
-    absl::StrAppend(&text, "; ", NodeNames(nodes), " ", verb,
-                    nodes.size() == 1 ? "s " : " ", object);
+    absl::StrAppend(&text, text.empty() ? "" : "; ", NodeNames(nodes),
+                    verb.empty()
+                        ? ":"
+                        : absl::StrCat(" ", verb, nodes.size() == 1 ? "s" : ""),
+                    " ", object);
   }
   return text;
 }
 
 bool Lanes::React(Time at, NodeId node, absl::string_view glyph,
                   absl::string_view verb, const std::string& object) {
+  if (!row_.has_value()) return false;
+  const bool is_receiver = row_->may_react.Contains(node) ||
+                           (verb.empty() && row_->asked.Contains(node));
   // It may have waited for the disk. Much later, a timer is the likelier cause.
-  if (!row_.has_value() || !row_->may_react.Contains(node) ||
-      at > row_->at + options_.declared->timeout / 100)
+  if (!is_receiver || at > row_->at + options_.declared->timeout / 100)
     return false;
   std::vector<Reaction>& reactions = row_->reactions;
   const auto is_same = [&](const Reaction& each) {
@@ -312,8 +370,9 @@ bool Lanes::React(Time at, NodeId node, absl::string_view glyph,
       });
   if (last != reactions.rend() && !last->nodes.Contains(node)) {
     last->nodes.Insert(node);
-  } else if (Columns(absl::StrCat(row_->ReactionsText(), verb, "s ", object)) <=
-             kFieldColumns) {
+  } else if (reactions.empty() ||
+             Columns(row_->Text()) - Columns(row_->remark) + Columns(object) <=
+                 kReactionColumns) {
     reactions.push_back({NodeSet::Of(node), verb, object});
   } else {
     return false;
@@ -322,10 +381,30 @@ bool Lanes::React(Time at, NodeId node, absl::string_view glyph,
   return true;
 }
 
+void Lanes::OnNodeState(Time at, NodeId node, absl::string_view state) {
+  const std::string changes = states_[node].Update(state);
+  if (changes.empty() || !options_.focus.Shows(node) || !IsCovered(at)) return;
+  Unfold(at, node);
+  if (React(at, node, /*glyph=*/"", /*verb=*/"", changes)) return;
+  // Such as the initial state of all nodes.
+  const bool joins = row_.has_value() && row_->at == at &&
+                     row_->remark.empty() && row_->reactions.size() == 1 &&
+                     row_->reactions[0].object == changes;
+  if (!joins) {
+    Flush();
+    row_ = NewRow(at);
+    row_->reactions.push_back({.object = changes});
+  }
+  row_->reactions[0].nodes.Insert(node);
+  row_->may_react.Insert(node);
+  Put(*row_, Column(node), "◆", Color::kPlain);
+}
+
 void Lanes::OnDecision(Time at, NodeId node, absl::string_view slot,
                        absl::string_view value) {
   if (!options_.focus.Shows(node) || !IsCovered(at)) return;
   const std::string phrase = DecisionPhrase(slot, value);
+  Unfold(at, node);
   if (React(at, node, "■", "decide", phrase)) return;
   const bool follows_another = row_.has_value() && row_->at == at &&
                                row_->used == NodeSet::Of(node) &&
@@ -356,6 +435,10 @@ void Lanes::DrawArrow(Row& row, NodeId from, NodeSet to,
     const absl::string_view head = lost ? "x" : node < from ? "◄" : "►";
     Put(row, Column(node), head, color);
   }
+  if (!FitsLane(label)) {
+    if (!absl::StrContains(row.remark, label)) Remark(row, label);
+    label = label.substr(0, label.find(' '));
+  }
   const int length = Columns(label);
   Put(row, source, "●", color);
   Put(row, right > source ? source + 1 : source - length, label, color);
@@ -364,6 +447,8 @@ void Lanes::DrawArrow(Row& row, NodeId from, NodeSet to,
 void Lanes::OnStep(Time at, NodeId node, const Event& event,
                    const Effects& effects) {
   events_.NoteStep();
+  if (options_.declared != nullptr)
+    folded_arrivals_.OnStep(node, event, effects);
   const Focus& focus = options_.focus;
   if (!focus.Shows(node) || !IsCovered(at)) return;
   const Request* request = std::get_if<Request>(&event);
@@ -371,7 +456,9 @@ void Lanes::OnStep(Time at, NodeId node, const Event& event,
     const std::string phrase = CommandPhrase(request->command);
     Mark(at, node, absl::StrCat("?", phrase.substr(0, phrase.find(' '))),
          Color::kGood, absl::StrCat("client: ", phrase));
+    row_->asked.Insert(node);
   }
+  if (!effects.replies.empty()) Unfold(at, node);
   if (const auto* change = std::get_if<ChangeMembers>(&event)) {
     Mark(at, node, absl::StrCat("?conf ", change->next.number), Color::kGood,
          absl::StrCat("operator: ", ListPhrase(change->next)));
@@ -379,7 +466,7 @@ void Lanes::OnStep(Time at, NodeId node, const Event& event,
   for (const Fault& fault : effects.faults) {
     if (!focus.Shows(fault.instance)) continue;
     Mark(at, node, absl::StrCat("convicts ", Describe(fault.node)), Color::kBad,
-         FaultKindName(fault.kind));
+         absl::StrCat(Describe(fault.node), ": ", FaultKindName(fault.kind)));
   }
   for (const Delivery& delivery : effects.delivered) {
     const InstanceId& id = delivery.instance;
@@ -416,6 +503,7 @@ void Lanes::OnReply(Time at, NodeId node, const Reply& reply) {
 void Lanes::OnStart(Time at, NodeId node, absl::Span<const Record> records) {
   const bool is_first = !started_.Contains(node) && records.empty();
   started_.Insert(node);
+  if (!records.empty()) recovering_.Insert(node);
   const bool is_shown = options_.focus.Shows(node) && IsCovered(at);
   if (is_shown && is_first && at > Time(0)) {
     Mark(at, node, "join", Color::kOdd);
@@ -429,7 +517,9 @@ void Lanes::OnStart(Time at, NodeId node, absl::Span<const Record> records) {
   if (has_just_crashed) {
     Remark(*row_, "restarts " + with);
   } else if (is_shown && !is_first) {
-    Mark(at, node, "restart", Color::kOdd, with);
+    const bool fits = FitsLane("restart");
+    Mark(at, node, fits ? "restart" : "↑", Color::kOdd,
+         fits ? with : absl::StrCat(Describe(node), " restarts ", with));
   }
   up_.Insert(node);
   // A new process neither hears nor sends a repetition.
@@ -441,9 +531,12 @@ void Lanes::OnStart(Time at, NodeId node, absl::Span<const Record> records) {
 
 void Lanes::OnCrash(Time at, NodeId node, Token lost_from) {
   if (options_.focus.Shows(node) && IsCovered(at)) {
-    Mark(at, node, "X crash", Color::kBad,
-         lost_from == Token(0) ? "" : "loses records");
+    const bool fits = FitsLane("X crash");
+    Mark(at, node, fits ? "X crash" : "X", Color::kBad,
+         fits ? "" : Describe(node) + " crashes");
+    if (lost_from != Token(0)) Remark(*row_, "loses records");
   }
+  folded_arrivals_.OnCrash(node);
   up_.Erase(node);
 }
 
@@ -456,6 +549,7 @@ void Lanes::OnPartition(Time at, NodeSet side, NodeSet, bool begins,
 }
 
 void Lanes::OnIncident(Time at, NodeId node, Incident incident, Duration by) {
+  if (incident == Incident::kDiskForgets) recovering_.Insert(node);
   if (!options_.focus.Shows(node) || !IsCovered(at)) return;
   Mark(at, node, IncidentMark(incident), Color::kOdd,
        absl::StrCat(Describe(node), " ", IncidentPhrase(incident, by)));
@@ -478,15 +572,10 @@ void Lanes::Flush() {
   row_.reset();
 }
 
-void Lanes::Emit(const Row& row) {
-  if (mark_.has_value() && row.at > mark_->at) EmitMark();
-  if (has_ended_) return;
-  std::string line = row.at == last_at_
-                         ? std::string(kTimeColumns, ' ')
-                         : absl::StrFormat("%10s  ", Milliseconds(row.at));
-  last_at_ = row.at;
+std::string Lanes::Paint(const Row& row) const {
   static constexpr absl::string_view kCodes[] = {
       "\x1b[0m", "\x1b[2m", "\x1b[32m", "\x1b[31m", "\x1b[33m"};
+  std::string line;
   Color color = Color::kPlain;
   for (size_t i = kTimeColumns; i < row.cells.size(); ++i) {
     const Cell& cell = row.cells[i];
@@ -499,15 +588,43 @@ void Lanes::Emit(const Row& row) {
   }
   if (options_.color && color != Color::kPlain)
     absl::StrAppend(&line, kCodes[0]);
-  if (!row.remark.empty()) {
-    const int left = options_.width - static_cast<int>(row.cells.size()) - 1;
-    const int least =
-        options_.declared != nullptr ? kFieldColumns : kRemarkColumns;
-    absl::StrAppend(&line, " ", CutOff(row.remark, std::max(left, least)),
-                    row.ReactionsText());
+  return line;
+}
+
+void Lanes::Emit(const Row& row) {
+  if (mark_.has_value() && row.at > mark_->at) EmitMark();
+  if (has_ended_) return;
+  const std::string margin(kTimeColumns, ' ');
+  std::string lines = row.at == last_at_
+                          ? margin
+                          : absl::StrFormat("%10s  ", Milliseconds(row.at));
+  last_at_ = row.at;
+  lines += Paint(row);
+  const std::string text = row.Text();
+  const int left = width_ - static_cast<int>(row.cells.size()) - 1;
+  if (options_.width == 0 || Columns(text) <= left) {
+    absl::StrAppend(&lines, " ", text);
+  } else {
+    const bool is_beside = left >= kRemarkColumns;
+    std::vector<std::string> parts =
+        Wrap(text, is_beside ? left : width_ - kTimeColumns);
+    if (parts.size() > kRemarkLinesMax) {
+      parts.resize(kRemarkLinesMax);
+      parts.back() = "  … (see --html)";
+    }
+    const std::string lead =
+        is_beside ? absl::StrCat(margin, Paint(NewRow(row.at)), " ") : margin;
+    for (const std::string& part : parts) {
+      if (is_beside && &part == &parts.front()) {
+        absl::StrAppend(&lines, " ", part);
+      } else {
+        absl::StripTrailingAsciiWhitespace(&lines);
+        absl::StrAppend(&lines, "\n", lead, part);
+      }
+    }
   }
-  while (!line.empty() && line.back() == ' ') line.pop_back();
-  lines_.Add(line + "\n");
+  absl::StripTrailingAsciiWhitespace(&lines);
+  lines_.Add(lines + "\n");
 }
 
 void Lanes::EmitMark() {
@@ -527,8 +644,9 @@ void Lanes::EmitMark() {
 std::string Lanes::Names() const {
   std::string line = absl::StrFormat("%10s  ", "ms");
   for (const NodeId node : NodeSet::FirstN(options_.nodes)) {
-    const std::string name = absl::StrCat(
-        Describe(node), options_.liars.Contains(node) ? " (Byz)" : "");
+    std::string name = Describe(node);
+    if (options_.liars.Contains(node))
+      name += FitsLane(name + " (Byz)") ? " (Byz)" : "!";
     absl::StrAppendFormat(&line, "%-*s", step_, name);
   }
   while (line.back() == ' ') line.pop_back();
@@ -545,6 +663,7 @@ std::string Lanes::Legend() const {
     parts[2] = "■ decides";
     parts.pop_back();
   }
+  if (!states_.empty()) parts.emplace_back("◆ new state");
   if (options_.mark.has_value()) parts.emplace_back("═⚑ violation");
   for (const MessageKind kind : AllMessageKinds()) {
     if (!shown_[static_cast<size_t>(kind)]) continue;
@@ -555,7 +674,7 @@ std::string Lanes::Legend() const {
   int used = 0;
   for (const std::string& part : parts) {
     const int columns = Columns(part) + 2;
-    const bool fits = used + columns - 2 <= options_.width;
+    const bool fits = used + columns - 2 <= width_;
     if (used > 0) text += fits ? "  " : "\n";
     used = (fits ? used : 0) + columns;
     absl::StrAppend(&text, part);
@@ -568,12 +687,13 @@ std::string Lanes::Text() {
   if (mark_.has_value()) EmitMark();
   std::string folded;
   for (const auto& [kind, each] : folded_) {
+    if (each.count == 0) continue;
     absl::StrAppend(&folded, folded.empty() ? "folded repetitions: " : ", ",
                     each.count, " ", MessageKindName(kind), " until ",
                     Milliseconds(each.last), " ms");
   }
-  return absl::StrCat(Legend(), Names(), lines_.Text(), folded,
-                      folded.empty() ? "" : "\n");
+  return absl::StrCat(Legend(), Names(), lines_.Text(),
+                      WrapLines(folded, width_));
 }
 
 }  // namespace distdb::sim

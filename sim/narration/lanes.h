@@ -14,8 +14,10 @@
 // watermarks of 0 are left out, and so is what is out of focus.
 //
 // A declared mode has a line only for a message's arrival or loss, with its fields beside the
-// lanes. It folds repetitions, such as heartbeats, omits what a partition drops, and ends at the
-// violation.
+// lanes, followed by what the receiver does. It folds exact repetitions and background messages,
+// unless they have such an effect. It omits what a partition drops, and ends at the violation.
+//
+// Text that does not fit into a lane goes beside the lanes, and wraps there.
 
 #ifndef DISTDB_SIM_NARRATION_LANES_H_
 #define DISTDB_SIM_NARRATION_LANES_H_
@@ -32,9 +34,12 @@
 #include "absl/types/span.h"
 #include "core/node_set.h"
 #include "sim/narration/focus.h"
+#include "sim/narration/folded_arrivals.h"
 #include "sim/narration/line_window.h"
+#include "sim/narration/reported_state.h"
 #include "sim/narration/value_names.h"
 #include "sim/narration/violation_mark.h"
+#include "sim/observe/json_value.h"
 #include "sim/observe/observer.h"
 #include "sim/plan/declaration.h"
 
@@ -43,9 +48,9 @@ namespace distdb::sim {
 struct LanesOptions {
   int nodes = 1;
   NodeSet liars;
-  // Columns to fit in: remarks are cut off there. More nodes than fit make it
-  // wider.
-  int width = 100;
+  // Columns to fit in, of which a lane needs three. With 0 nothing wraps, so that the number of
+  // lines depends on the run alone.
+  int width = 0;
   bool color = false;
   // Lines kept: see LineWindow.
   uint64_t lines_max = 400;
@@ -74,6 +79,7 @@ class Lanes : public Observer {
   void OnHeal(Time at) override;
   void OnDecision(Time at, NodeId node, absl::string_view slot,
                   absl::string_view value) override;
+  void OnNodeState(Time at, NodeId node, absl::string_view state) override;
 
   // The diagram so far, with a legend; every line ends with a newline.
   std::string Text();
@@ -86,7 +92,8 @@ class Lanes : public Observer {
     Color color = Color::kPlain;
   };
 
-  // What some receivers of a message do at once: they "decide" "2 = 5".
+  // What some receivers of a message do at once: they "decide" "2 = 5". A change of state has no
+  // verb.
   struct Reaction {
     NodeSet nodes;
     absl::string_view verb;
@@ -105,13 +112,22 @@ class Lanes : public Observer {
     NodeSet receivers;
     NodeSet senders;  // In a declared mode, where equal messages share a line.
     NodeSet may_react;  // Receivers whose decisions and replies share it too.
+    NodeSet asked;      // By a client. Their changes of state share it too.
     std::vector<Reaction> reactions;
 
-    std::string ReactionsText() const;
+    // The remark and the reactions.
+    std::string Text() const;
   };
   struct Departure {
     Time at;
     bool is_copy = false;
+  };
+  struct Arrival {
+    Time at;
+    Transmission transmission;
+    MessageKind kind;
+    std::string note;  // "duplicate"
+    std::string phrase;
   };
 
   // Whether what happens now is in focus, by its time.
@@ -122,9 +138,8 @@ class Lanes : public Observer {
   Row NewRow(Time at) const;
   // The line that has room in `node`'s lane at this moment.
   Row& RowFor(Time at, NodeId node);
-  // At most `room` characters.
-  void Put(Row& row, int column, absl::string_view text, Color color,
-           int room = 1000) const;
+  void Put(Row& row, int column, absl::string_view text, Color color) const;
+  bool FitsLane(absl::string_view text) const;
   // Something in one lane.
   void Mark(Time at, NodeId node, absl::string_view text, Color color,
             absl::string_view remark = "");
@@ -140,8 +155,9 @@ class Lanes : public Observer {
               const std::string& label);
   void TellInFull(Time at, const Transmission& transmission,
                   const Message& message);
-  void DrawInFull(Time at, const Transmission& transmission,
-                  const std::string& remark);
+  void DrawInFull(const Arrival& arrival);
+  // Draws the folded messages that have caused the outputs of the node's last step.
+  void Unfold(Time at, NodeId node);
   // Adds to the line of the message that has caused it, if that is the current one.
   bool React(Time at, NodeId node, absl::string_view glyph,
              absl::string_view verb, const std::string& object);
@@ -149,18 +165,22 @@ class Lanes : public Observer {
                  bool lost) const;
   void Flush();
   void Emit(const Row& row);
+  std::string Paint(const Row& row) const;
   void EmitMark();
   // In lines that fit, with the kinds of messages that are there.
   std::string Legend() const;
   std::string Names() const;
 
   const LanesOptions options_;
+  const WrittenFieldOrder field_order_;
+  const int width_;  // That the lanes are laid out for.
   ValueNames names_;
   int step_ = 0;            // Columns per lane.
   std::bitset<256> shown_;  // Kinds of messages, by number.
   EventCount events_;
   NodeSet up_;
-  NodeSet started_;  // At least once.
+  NodeSet started_;     // At least once.
+  NodeSet recovering_;  // See IsUpkeep.
   // Worth a line only if something follows.
   std::optional<Time> healed_;
   std::optional<Row> row_;
@@ -176,6 +196,8 @@ class Lanes : public Observer {
     Time last;
   };
   std::map<MessageKind, Folded> folded_;
+  FoldedArrivals<Arrival> folded_arrivals_;
+  std::map<NodeId, ReportedState> states_;
   bool has_ended_ = false;
 };
 

@@ -142,7 +142,8 @@ TEST(LanesTest, MarksWhatBefallsANode) {
         ms  p0              p1
      1.000  ‖ pause         │                p0 pauses
      2.000  resume          │                p0 resumes
-     3.000  │               clock            p1 has its clock jump back by 5.00…
+     3.000  │               clock            p1 has its clock jump back by 5.000
+            │               │                  ms
      4.000  │               disk full        p1 runs out of disk space
 )");
 }
@@ -250,16 +251,18 @@ TEST(LanesTest, AStretchMayBeGivenByTheNumbersOfEvents) {
 )");
 }
 
-TEST(LanesTest, ARemarkEndsWhereTheTerminalDoes) {
+TEST(LanesTest, ARemarkWithoutRoomGoesBelowItsLine) {
   Lanes lanes({.nodes = 2, .width = 60}, ValueNames());
   Start(lanes, 2);
   lanes.OnStep(Ms(1), kP0,
                Request{.command = Write{{{MutationKind::kPut, "key",
                                           "0123456789012345678901234"}}}},
                {});
-  const std::string drawing = Drawing(lanes);
-  EXPECT_NE(drawing.find("client: put key = "), std::string::npos);
-  EXPECT_NE(drawing.find("…\n"), std::string::npos) << drawing;
+  EXPECT_EQ(Drawing(lanes), R"(
+        ms  p0           p1
+     1.000  ?put         │
+            client: put key = 01234567890123456789012…
+)");
 }
 
 TEST(LanesTest, KeepsTheStartAndWhatLeadsToTheViolation) {
@@ -278,6 +281,47 @@ TEST(LanesTest, KeepsTheStartAndWhatLeadsToTheViolation) {
     50.000  ●E p0:1 a       │
     50.000  ════════════════⚑═══════════════ Agreement
 … and 50 more lines
+)");
+}
+
+TEST(LanesTest, ALabelThatIsWiderThanItsLaneStandsBesideTheLanes) {
+  Lanes lanes({.nodes = 7, .width = 60}, ValueNames());
+  Start(lanes, 7);
+  lanes.OnTransmission(Ms(1), {.from = kP0, .to = kP1}, Echo());
+  lanes.OnTransmission(Ms(2), {.fate = Fate::kReceived, .from = kP0, .to = kP1},
+                       Echo());
+  EXPECT_EQ(Drawing(lanes), R"(
+        ms  p0    p1    p2    p3    p4    p5    p6
+     1.000  ●E    │     │     │     │     │     │
+            p0 ●E p0:1 a
+     2.000  ●E────►     │     │     │     │     │
+            E p0:1 a
+)");
+}
+
+TEST(LanesTest, ABackgroundMessageShowsIfItsEffectFollowsItsFsync) {
+  Declaration declared{.timeout = kSecond};
+  declared.background_kinds.set(static_cast<size_t>(MessageKind::kEcho));
+  Lanes lanes({.nodes = 2, .declared = &declared}, ValueNames());
+  Start(lanes, 2);
+  const Transmission arrival{.fate = Fate::kReceived, .from = kP0, .to = kP1};
+  for (const int64_t ms : {1, 2}) {
+    Effects effects;
+    if (ms == 2) effects.persist.push_back({.token = Token(1)});
+    lanes.OnTransmission(Ms(ms), arrival, Echo());
+    lanes.OnStep(Ms(ms), kP1, Receive{kP0, Echo()}, effects);
+  }
+  lanes.OnStep(Ms(3), kP1, Persisted{Token(1)}, {});
+  lanes.OnNodeState(Ms(3), kP1, R"({"term":2})");
+  for (const int64_t ms : {4, 5}) {
+    lanes.OnTransmission(Ms(ms), {.fate = Fate::kLost, .from = kP0, .to = kP1},
+                         Echo());
+  }
+  EXPECT_EQ(Drawing(lanes), R"(
+        ms  p0        p1
+     2.000  ●─────────►          ECHO(p0:1, a); p1: term=2
+     4.000  ●╌╌╌╌╌╌╌╌╌x          (lost) ECHO(p0:1, a)
+folded repetitions: 2 ECHO until 5.000 ms
 )");
 }
 

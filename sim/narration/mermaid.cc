@@ -1,6 +1,7 @@
 #include "sim/narration/mermaid.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -17,13 +18,13 @@ namespace {
 using Kind = Happening::Kind;
 
 bool IsChatter(const Arrow& arrow) {
-  return !arrow.lie && IsRoutine(arrow.kind, arrow.instance);
+  return arrow.upkeep || (!arrow.lie && IsRoutine(arrow.kind, arrow.instance));
 }
 
 // "ECHO p0:1 a".
 std::string NameOf(const Arrow& arrow) {
   std::string what(MessageKindName(arrow.kind));
-  if (NamesInstance(arrow.kind)) {
+  if (NamesInstance(arrow.kind) && !IsComparison(arrow.kind)) {
     absl::StrAppend(&what, " ", InstanceName(arrow.instance));
   }
   if (!arrow.value.empty()) absl::StrAppend(&what, " ", arrow.value);
@@ -54,6 +55,7 @@ class Diagram {
     }
     DrawAll();
     PassTo(kNever);
+    if (!folded_.empty()) lines_.Pin(note + FoldedPhrase(folded_) + "\n");
     for (const NodeId node : active_) Append("deactivate " + Describe(node));
     return text + lines_.Text(note);
   }
@@ -82,7 +84,12 @@ class Diagram {
   void DrawAll() {
     std::vector<const Arrow*> arrows;
     for (const Arrow& arrow : chronicle_.arrows()) {
-      if (IsShown(arrow)) arrows.push_back(&arrow);
+      if (!IsShown(arrow)) continue;
+      if (arrow.folded) {
+        ++folded_[arrow.kind];
+      } else {
+        arrows.push_back(&arrow);
+      }
     }
     std::stable_sort(
         arrows.begin(), arrows.end(),
@@ -97,6 +104,7 @@ class Diagram {
       }
       PassTo(happening.at);
       Draw(happening);
+      DrawOutputs(happening);
       if (mark_.has_value() && happening.kind == Kind::kReply &&
           mark_->Follows(happening.at, *happening.node, happening.request)) {
         DrawMark();
@@ -190,6 +198,7 @@ class Diagram {
       case Kind::kHold:
       case Kind::kPersistFailed:
       case Kind::kLoadFailed:
+      case Kind::kOmitted:
       case Kind::kPause:
       case Kind::kGoesOn:
       case Kind::kDiskFills:
@@ -214,6 +223,14 @@ class Diagram {
     }
   }
 
+  void DrawOutputs(const Happening& happening) {
+    if (!happening.node.has_value() || !focus_.Shows(*happening.node)) return;
+    for (const std::string& changes : happening.states)
+      Note(happening, changes);
+    for (const auto& [slot, value] : happening.decided)
+      Note(happening, "decides " + DecisionPhrase(slot, value));
+  }
+
   bool IsInInstance(const Happening& happening) const {
     return !focus_.instance.has_value() ||
            std::any_of(
@@ -226,6 +243,7 @@ class Diagram {
   std::optional<ViolationMark> mark_;  // Until it is shown.
   LineWindow lines_;
   NodeSet active_;
+  std::map<MessageKind, uint64_t> folded_;
 };
 
 }  // namespace

@@ -11,7 +11,7 @@
 // A solid arrow is a message that arrived, at the time beside it; a dotted one
 // a lie; a cross at its end, a message that was lost, and why. A node is active
 // while it is up. As in lanes, HELLO, ticks and watermarks of 0 are left out,
-// and what is out of focus.
+// and so are upkeep, folded background messages and what is out of focus.
 
 #ifndef DISTDB_SIM_NARRATION_MERMAID_H_
 #define DISTDB_SIM_NARRATION_MERMAID_H_

@@ -5,7 +5,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/fields.h"
@@ -27,6 +26,9 @@
 
 namespace distdb::sim {
 namespace {
+
+constexpr char kIdentical[] = "identical";
+constexpr char kNoVotes[] = "no votes";
 
 std::string MalformedPhrase(absl::string_view payload) {
   return absl::StrCat("malformed, ", payload.size(), " bytes");
@@ -55,7 +57,7 @@ std::string RecollectionPhrase(absl::string_view payload) {
     if (known.votes[i] == Seq(0)) continue;
     votes.push_back(InstanceName(Dot{NodeId(i), known.votes[i]}));
   }
-  if (votes.empty()) return "nothing";
+  if (votes.empty()) return kNoVotes;
   return absl::StrCat(known.had_another_process ? "before the restart, " : "",
                       "votes up to ", absl::StrJoin(votes, " "),
                       known.payload.has_value() ? ", and proposals" : "");
@@ -69,7 +71,7 @@ std::string AnswerPhrase(absl::string_view payload) {
     return MalformedPhrase(payload);
   }
   const size_t keys = store.entries().size();
-  if (answer.is_same && keys == 0) return "identical";
+  if (answer.is_same && keys == 0) return kIdentical;
   return absl::StrCat(answer.is_same ? "identical, and " : "", keys,
                       answer.is_same ? " newer" : "",
                       keys == 1 ? " key" : " keys");
@@ -112,6 +114,28 @@ bool IsRoutine(MessageKind kind, const InstanceId& instance) {
   return (is_heartbeat || !CarriesNumbers(kind)) && SaysNothing(kind, instance);
 }
 
+bool IsUpkeep(const Transmission& transmission, const Message& message,
+              NodeSet recovering) {
+  if (!IsComparison(message.kind) || transmission.lie ||
+      transmission.fate == Fate::kLost)
+    return false;
+  const bool is_query = message.kind == MessageKind::kCompare;
+  const absl::string_view payload = message.payload.bytes();
+  switch (transfer::TopicOf(message.instance.seq)) {
+    case transfer::Topic::kPromises:
+      return true;
+    case transfer::Topic::kEntries:
+      return false;
+    case transfer::Topic::kScrub:
+      return is_query || AnswerPhrase(payload) == kIdentical;
+    case transfer::Topic::kRecall:
+      return !recovering.Contains(is_query ? transmission.from
+                                           : transmission.to) &&
+             (is_query || RecollectionPhrase(payload) == kNoVotes);
+  }
+  return false;
+}
+
 std::string MessagePhrase(const Message& message, ValueNames& names) {
   if (message.kind == MessageKind::kWant ||
       message.kind == MessageKind::kValues) {
@@ -142,7 +166,7 @@ std::string MessagePhrase(const Message& message, ValueNames& names) {
   }
   if (IsOfModeOrdered(message.kind)) return OrderedPhrase(message, names);
   if (CarriesNumbers(message.kind)) return RaftPhrase(message, names);
-  if (!NamesInstance(message.kind)) {
+  if (!NamesInstance(message.kind) || IsComparison(message.kind)) {
     return std::string(MessageKindName(message.kind));
   }
   const std::string value = names.Name(message);
@@ -245,10 +269,20 @@ std::string ListPhrase(const Members& list) {
                       change, "; voters ", NodeNames(list.voters), ")");
 }
 
+std::string ValuePhrase(absl::string_view value) {
+  const absl::StatusOr<JsonValue> json = ParseJson(value);
+  return json.ok() ? DescribeNestedJson(*json) : DescribeJsonText(value);
+}
+
 std::string DecisionPhrase(absl::string_view slot, absl::string_view value) {
-  const bool is_object = absl::StartsWith(value, "{");
-  return absl::StrCat(DescribeJsonText(slot), is_object ? " = {" : " = ",
-                      DescribeJsonText(value), is_object ? "}" : "");
+  return absl::StrCat(ValuePhrase(slot), " = ", ValuePhrase(value));
+}
+
+std::string FoldedPhrase(const std::map<MessageKind, uint64_t>& counts) {
+  const auto describe = [](std::string* out, const auto& each) {
+    absl::StrAppend(out, each.second, " ", MessageKindName(each.first));
+  };
+  return "folded background messages: " + absl::StrJoin(counts, ", ", describe);
 }
 
 std::string IncidentPhrase(Incident incident, Duration by) {

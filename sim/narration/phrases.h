@@ -4,6 +4,8 @@
 #ifndef DISTDB_SIM_NARRATION_PHRASES_H_
 #define DISTDB_SIM_NARRATION_PHRASES_H_
 
+#include <cstdint>
+#include <map>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -31,6 +33,16 @@ std::string NodeNames(NodeSet nodes);
 // Whether diagrams omit the message: HELLO, or a watermark or heartbeat without news.
 bool IsRoutine(MessageKind kind, const InstanceId& instance);
 
+// COMPARE and COMPARED. In place of an instance they have the number of a query.
+inline bool IsComparison(MessageKind kind) {
+  return kind == MessageKind::kCompare || kind == MessageKind::kCompared;
+}
+// Whether diagrams omit such a message, because it is upkeep that finds nothing: the vote recovery
+// of a node that has never voted, the scrub, and the promises that let nodes drop tombstones.
+// `recovering` are the nodes that have restarted with records, or have lost their disk.
+bool IsUpkeep(const Transmission& transmission, const Message& message,
+              NodeSet recovering);
+
 // "ECHO(p0:1, a)", "WATERMARK(p0:1)", "HELLO"; of mode raft see
 // raft_phrases.h.
 std::string MessagePhrase(const Message& message, ValueNames& names);
@@ -53,7 +65,11 @@ std::string IncidentPhrase(Incident incident, Duration by);
 
 // "list 2 (p3 goes; p0 p1 p2 vote)".
 std::string ListPhrase(const Members& list);
+// A slot or a value of a decision, which may be JSON.
+std::string ValuePhrase(absl::string_view value);
 std::string DecisionPhrase(absl::string_view slot, absl::string_view value);
+// "folded background messages: 120 Heartbeat, 80 Ack".
+std::string FoldedPhrase(const std::map<MessageKind, uint64_t>& counts);
 
 }  // namespace distdb::sim
 

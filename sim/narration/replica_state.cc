@@ -11,6 +11,7 @@
 #include "core/transfer/transfer.h"
 #include "sim/narration/phrases.h"
 #include "sim/observe/describe.h"
+#include "sim/plan/declaration.h"
 
 namespace distdb::sim {
 namespace {
@@ -58,6 +59,13 @@ StateLines DescribeAllButStore(const Replica& replica, ValueNames& names) {
   const Config& config = replica.config();
   Listener listener(&names, &lines);
   replica.replicator().Describe(listener);
+  if (DeclarationOf(config.mode) != nullptr) {
+    // It has neither streams nor state transfer. A node without any line is down.
+    lines["node|process"] = "up";
+    for (const NodeId peer : NodeSet::FirstN(config.nodes).Without(config.self))
+      lines["peers|" + Describe(peer)] = replica.View(peer).up ? "up" : "down";
+    return lines;
+  }
   replica.transfer().Describe(listener);
   for (const NodeId node : NodeSet::FirstN(config.nodes)) {
     const std::string name = Describe(node);

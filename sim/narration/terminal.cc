@@ -7,15 +7,23 @@
 #include <cstdlib>
 #include <string>
 
+#include "absl/strings/numbers.h"
+
 namespace distdb::sim {
 
 Terminal LookAtTerminal() {
   Terminal terminal;
-  if (isatty(STDOUT_FILENO) == 0) return terminal;
+  const bool is_terminal = isatty(STDOUT_FILENO) != 0;
+  const char* const columns = std::getenv("COLUMNS");
+  int width = 0;
   winsize size{};
-  if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0) {
-    terminal.width = std::clamp<int>(size.ws_col, 60, 240);
+  if (columns == nullptr || !absl::SimpleAtoi(columns, &width) || width <= 0) {
+    const bool has_size =
+        is_terminal && ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0;
+    width = has_size ? size.ws_col : 0;
   }
+  if (width > 0) terminal.width = std::clamp(width, 40, 240);
+  if (!is_terminal) return terminal;
   const char* term = std::getenv("TERM");
   const char* no_color = std::getenv("NO_COLOR");
   terminal.color = (no_color == nullptr || *no_color == '\0') &&

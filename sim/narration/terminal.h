@@ -6,13 +6,13 @@
 namespace distdb::sim {
 
 struct Terminal {
-  // Columns, from 60 to 240: narrower would not fit, wider is hard to follow.
+  // Columns, from 40 to 240: narrower would not fit, wider is hard to follow.
   int width = 100;
   bool color = false;
 };
 
-// Where standard output is no terminal: 100 columns, without colours. Nor are
-// there any where NO_COLOR is set or TERM is "dumb".
+// COLUMNS overrides the width. Otherwise output that goes to no terminal has 100 columns. It has
+// no colours then, nor if NO_COLOR is set or TERM is "dumb".
 Terminal LookAtTerminal();
 
 }  // namespace distdb::sim

@@ -49,7 +49,8 @@ Transcript::Transcript(const Plan* plan, ValueNames names, uint64_t lines_max,
       hosts_(static_cast<size_t>(plan->nodes())),
       focus_(focus),
       mark_(std::move(mark)),
-      lines_(lines_max, mark_.has_value()) {}
+      lines_(lines_max, mark_.has_value()),
+      background_(DeclarationOf(plan->config.mode)) {}
 
 void Transcript::Line(Time at, absl::string_view text) {
   Flush();
@@ -71,11 +72,18 @@ void Transcript::TellMark() {
 }
 
 void Transcript::Flush() {
+  // The initial states follow the line of the nodes that start.
+  const std::optional<Changing> changing =
+      std::exchange(changing_, std::nullopt);
   if (!starting_.empty()) {
     const NodeSet starting = std::exchange(starting_, NodeSet());
     const bool one = starting.size() == 1;
     Line(Time(0),
          absl::StrCat(NodeNames(starting), one ? " starts" : " start"));
+  }
+  if (changing.has_value()) {
+    Line(changing->at, absl::StrCat("state of ", NodeNames(changing->nodes),
+                                    ": ", changing->changes));
   }
   if (saying_.has_value()) {
     const Saying saying = *std::move(saying_);
@@ -89,6 +97,7 @@ void Transcript::Flush() {
 void Transcript::OnStep(Time at, NodeId node, const Event& event,
                         const Effects& effects) {
   events_.NoteStep();
+  folded_arrivals_.OnStep(node, event, effects);
   const bool is_shown = focus_.Shows(node) && IsCovered(at);
   const Request* request = std::get_if<Request>(&event);
   if (is_shown && request != nullptr && focus_.ShowsRequests(node)) {
@@ -104,6 +113,7 @@ void Transcript::OnStep(Time at, NodeId node, const Event& event,
   TellMembers(at, node, event, is_shown);
   TellWritten(at, node, effects, is_shown && focus_.disks);
   if (!is_shown) return;
+  if (!effects.replies.empty()) Unfold(at, node);
   for (const Fault& fault : effects.faults) {
     if (!focus_.Shows(fault.instance)) continue;
     std::string line = absl::StrCat(
@@ -219,8 +229,31 @@ void Transcript::TellWritten(Time at, NodeId node, const Effects& effects,
 
 bool Transcript::IsChatter(const Transmission& transmission,
                            const Message& message) {
-  return !transmission.lie && !CarriesNumbers(message.kind) &&
-         SaysNothing(message.kind, message.instance);
+  return IsUpkeep(transmission, message, recovering_) ||
+         (!transmission.lie && !CarriesNumbers(message.kind) &&
+          SaysNothing(message.kind, message.instance));
+}
+
+bool Transcript::Folds(Time at, const Transmission& transmission,
+                       const Message& message) {
+  if (!background_.Folds(transmission, message.kind)) return false;
+  const bool to_replica = !plan_->liars.Contains(transmission.to);
+  if (!focus_.Shows(transmission, message) || !IsCovered(at)) return true;
+  // Each is counted as it is sent.
+  if (transmission.fate == Fate::kSent || transmission.transit == 0)
+    ++folded_[message.kind];
+  if (transmission.fate == Fate::kReceived && to_replica)
+    folded_arrivals_.Add(transmission.to, {transmission.from, message});
+  return true;
+}
+
+void Transcript::Unfold(Time at, NodeId node) {
+  for (const auto& cause : folded_arrivals_.TakeCauses(node)) {
+    const auto& [from, message] = cause.arrival;
+    Line(at, absl::StrCat(Describe(node), " has received ",
+                          MessagePhrase(message, names_), " from ",
+                          Describe(from)));
+  }
 }
 
 uint64_t& Transcript::TimesSaid(const Transmission& transmission,
@@ -233,6 +266,10 @@ uint64_t& Transcript::TimesSaid(const Transmission& transmission,
   if (message.kind == MessageKind::kWant ||
       message.kind == MessageKind::kValues)
     absl::StrAppend(&detail, message.payload.bytes());
+  if (IsComparison(message.kind)) {
+    return said_[{transmission.from, transmission.to, message.kind,
+                  message.instance, std::string(message.payload.bytes())}];
+  }
   return said_[{transmission.from, transmission.to, message.kind,
                 numbers ? InstanceId() : message.instance,
                 numbers ? MessagePhrase(WithoutRound(message), names_) + detail
@@ -248,6 +285,7 @@ void Transcript::ForgetHeartbeats() {
 
 void Transcript::OnTransmission(Time at, const Transmission& transmission,
                                 const Message& message) {
+  if (Folds(at, transmission, message)) return;
   // Of what came without having been sent (in a recording) this is all there
   // is.
   const bool was_told =
@@ -347,6 +385,7 @@ void Transcript::OnStart(Time at, NodeId node,
   ledger_.OnStart(node, records);
   const bool is_first = !started_.Contains(node) && records.empty();
   started_.Insert(node);
+  if (!records.empty()) recovering_.Insert(node);
   Host& host = hosts_[node.value()];
   host.leads = false;
   host.log_end = 0;
@@ -367,6 +406,7 @@ void Transcript::OnStart(Time at, NodeId node,
 
 void Transcript::OnCrash(Time at, NodeId node, Token lost_from) {
   const std::vector<Record> lost = ledger_.OnCrash(node, lost_from);
+  folded_arrivals_.OnCrash(node);
   if (!focus_.Shows(node) || !IsCovered(at)) return;
   Line(at, absl::StrCat(Describe(node), " crashes",
                         lost.empty() ? "" : " and loses its ",
@@ -383,6 +423,7 @@ void Transcript::OnPartition(Time at, NodeSet side, NodeSet rest, bool begins,
 
 void Transcript::OnIncident(Time at, NodeId node, Incident incident,
                             Duration by) {
+  if (incident == Incident::kDiskForgets) recovering_.Insert(node);
   if (!focus_.Shows(node) || !IsCovered(at)) return;
   Line(at, absl::StrCat(Describe(node), " ", IncidentPhrase(incident, by)));
 }
@@ -394,8 +435,21 @@ void Transcript::OnEpochChange(Time at, NodeId node, absl::string_view text) {
 void Transcript::OnDecision(Time at, NodeId node, absl::string_view slot,
                             absl::string_view value) {
   if (!focus_.Shows(node) || !IsCovered(at)) return;
+  Unfold(at, node);
   Line(at,
        absl::StrCat(Describe(node), " decides ", DecisionPhrase(slot, value)));
+}
+
+void Transcript::OnNodeState(Time at, NodeId node, absl::string_view state) {
+  std::string changes = states_[node].Update(state);
+  if (changes.empty() || !focus_.Shows(node) || !IsCovered(at)) return;
+  Unfold(at, node);
+  if (!changing_.has_value() || changing_->at != at ||
+      changing_->changes != changes) {
+    if (changing_.has_value() || saying_.has_value()) Flush();
+    changing_ = Changing{.at = at, .changes = std::move(changes)};
+  }
+  changing_->nodes.Insert(node);
 }
 
 void Transcript::OnHeal(Time at) {
@@ -413,6 +467,8 @@ std::string Transcript::Text() {
                     repeats_ == 1 ? " repetition is" : " repetitions are",
                     " omitted)\n");
   }
+  if (!folded_.empty())
+    absl::StrAppend(&text, "(", FoldedPhrase(folded_), ")\n");
   return text;
 }
 

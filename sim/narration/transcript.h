@@ -11,7 +11,9 @@
 // (twice), or when it arrives if its link's delay does not tell. That a message
 // arrives is not a line of its own. What is left out: HELLO, watermarks and
 // heartbeats that say nothing new, and messages that were sent before, from
-// their third time on; the last lines count those.
+// their third time on; the last lines count those. Also left out are upkeep (phrases.h) and the
+// background messages of a declared mode. Of those, the first of a series of losses has a line,
+// and so has an arrival that changes a node's state, or makes it decide or reply.
 //
 // Where the focus has disks, what is written to them has lines, too:
 //
@@ -29,15 +31,19 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "sim/narration/focus.h"
+#include "sim/narration/folded_arrivals.h"
 #include "sim/narration/line_window.h"
+#include "sim/narration/reported_state.h"
 #include "sim/narration/value_names.h"
 #include "sim/narration/violation_mark.h"
 #include "sim/narration/vote_ledger.h"
+#include "sim/observe/json_value.h"
 #include "sim/observe/observer.h"
 #include "sim/observe/originals.h"
 #include "sim/plan/plan.h"
@@ -73,6 +79,7 @@ class Transcript : public Observer {
   void OnHeal(Time at) override;
   void OnDecision(Time at, NodeId node, absl::string_view slot,
                   absl::string_view value) override;
+  void OnNodeState(Time at, NodeId node, absl::string_view state) override;
 
   // The text so far; every line ends with a newline.
   std::string Text();
@@ -85,6 +92,12 @@ class Transcript : public Observer {
     std::string lead;  // Who says what.
     std::string tail;  // What there is to remark.
     std::vector<std::string> receivers;
+  };
+  // A change of state, which several nodes may share.
+  struct Changing {
+    Time at;
+    NodeSet nodes;
+    std::string changes;
   };
   using Said = std::tuple<NodeId, NodeId, MessageKind, InstanceId, std::string>;
   // What is known of a node.
@@ -102,6 +115,10 @@ class Transcript : public Observer {
   bool IsCovered(Time at) const { return focus_.Covers(at, events_.steps()); }
   // Whether this is not worth a line.
   bool IsChatter(const Transmission& transmission, const Message& message);
+  // Whether it is a background message without a line.
+  bool Folds(Time at, const Transmission& transmission, const Message& message);
+  // Tells the folded messages that have caused the outputs of the node's last step.
+  void Unfold(Time at, NodeId node);
   // How often `transmission.from` has told that to `transmission.to`.
   uint64_t& TimesSaid(const Transmission& transmission, const Message& message);
   // The next heartbeats have a line although they say nothing new: reads wait
@@ -118,6 +135,7 @@ class Transcript : public Observer {
   std::string Receiver(Time at, const Transmission& transmission) const;
 
   const Plan* plan_;
+  const WrittenFieldOrder field_order_;
   ValueNames names_;
   VoteLedger ledger_;
   const Replicas* replicas_ = nullptr;
@@ -128,14 +146,21 @@ class Transcript : public Observer {
   LineWindow lines_;
   Time last_at_{-1};
   std::optional<Saying> saying_;
-  NodeSet started_;   // At least once.
-  NodeSet starting_;  // Nodes that start with nothing, collected in one line.
+  std::optional<Changing> changing_;
+  NodeSet recovering_;  // See IsUpkeep.
+  NodeSet started_;     // At least once.
+  NodeSet starting_;    // Nodes that start with nothing, collected in one line.
   // Worth a line only if something follows.
   std::optional<Time> healed_;
   std::map<Said, uint64_t> said_;
   std::set<std::string> lists_;  // That the operator has asked for.
   uint64_t repeats_ = 0;
   Originals originals_;
+  // Of a declared mode:
+  std::map<NodeId, ReportedState> states_;
+  BackgroundMessages background_;
+  std::map<MessageKind, uint64_t> folded_;
+  FoldedArrivals<std::pair<NodeId, Message>> folded_arrivals_;
 };
 
 }  // namespace distdb::sim

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "core/modes.h"
 #include "sim/observe/describe.h"
 #include "sim/plan/changes.h"
@@ -137,6 +139,26 @@ std::string DescribeOverload(const Plan& plan) {
                 " longer at the first ", overload.slow_disks, " nodes\n"));
 }
 
+// A rate of 0 does not rule the fault out, since a rule may inject it.
+std::string DescribeRate(absl::string_view name, uint32_t per_mille) {
+  return per_mille == 0 ? ""
+                        : absl::StrCat(", ", name, " ", PerMille(per_mille));
+}
+
+std::string DescribeRules(const Plan& plan) {
+  if (plan.rules.empty()) return "";
+  const auto count = [&](auto is) {
+    return std::ranges::count_if(plan.rules, is);
+  };
+  const auto losing = count([](const Rule& rule) { return rule.lost; });
+  const auto duplicating = count([](const Rule& rule) {
+    return !rule.lost && (rule.copies > 1 || rule.again.has_value());
+  });
+  return absl::StrCat(
+      "rules: ", losing, " lose messages, ", duplicating, " duplicate them, ",
+      std::ssize(plan.rules) - losing - duplicating, " delay them\n");
+}
+
 std::string DescribeNetwork(const Plan& plan, const ActionCounts& counts) {
   const NetworkPlan& network = plan.network;
   const auto [fastest, slowest] =
@@ -146,14 +168,14 @@ std::string DescribeNetwork(const Plan& plan, const ActionCounts& counts) {
       DescribeTime(*slowest), ", jitter ", DescribeTime(network.jitter),
       network.delay_shape.empty() ? "" : " (distribution varies by link)",
       network.in_order ? ", in order" : ", reordering",
-      network.by_priority ? ", delivery by priority" : "", ", loss ",
-      PerMille(network.loss_per_mille), ", duplication ",
-      PerMille(network.duplicate_per_mille), ", corruption ",
-      PerMille(network.corrupt_per_mille),
+      network.by_priority ? ", delivery by priority" : "",
+      DescribeRate("random loss", network.loss_per_mille),
+      DescribeRate("random duplication", network.duplicate_per_mille),
+      DescribeRate("corruption", network.corrupt_per_mille),
       plan.wire ? ", through the wire codec" : "");
   absl::StrAppend(&text, ", partitions ", counts.partitions, " (",
                   counts.holding, " hold in-flight messages, ", counts.passing,
-                  " deliver them)\n");
+                  " deliver them)\n", DescribeRules(plan));
   if (!network.slow_by.empty()) {
     absl::StrAppend(&text, "slow links: ",
                     network.slow_by.size() -
@@ -297,20 +319,36 @@ std::string DescribeAdversaries(const Plan& plan) {
   return text.empty() ? text : text + "\n";
 }
 
+// "cluster: raft, 3 nodes, f = 1"
+std::string DescribeSize(const Plan& plan) {
+  const Config& config = plan.config;
+  const ModeRow& row = RowOf(config.mode);
+  if (const Declaration* const declared = DeclarationOf(config.mode)) {
+    return absl::StrCat("cluster: ", plan.nodes(),
+                        " nodes, f = ", FaultBudget(config), ", timeout ",
+                        DescribeTime(declared->timeout));
+  }
+  const int first = MembersOf(config).size();
+  return absl::StrCat(
+      "cluster: ", row.name, ", ", first, " nodes, f = ", row.faults_max(first),
+      config.mode == Mode::kBracha
+          ? absl::StrCat(", quorums ",
+                         QuorumPolicyName(config.bracha.quorum_policy))
+          : "");
+}
+
 std::string DescribeDeclared(const Plan& plan, const ActionCounts& counts) {
   return absl::StrCat(
-      "cluster: ", plan.nodes(), " nodes, f = ", FaultBudget(plan.config),
-      ", timeout ", DescribeTime(DeclarationOf(plan.config.mode)->timeout),
-      ", node seed ", plan.node_seed, "\nByzantine: ", Describe(plan.liars),
+      DescribeSize(plan), ", node seed ", plan.node_seed,
+      "\nByzantine: ", Describe(plan.liars),
       plan.liars.empty() || !plan.liars_improvise ? ""
       : plan.tampers ? ", as twins that tamper with their messages"
                      : ", as twins",
       "; permanently down: ", Describe(plan.dead), "\n", DescribeCore(plan),
       "clients: ", counts.requests, " requests; faults end at ",
       DescribeTime(plan.heal_at.value()), "\n", DescribeNetwork(plan, counts),
-      "rules that lose, delay or repeat messages: ", plan.rules.size(),
-      "; pauses: ", counts.pauses, "; hung disks: ", plan.disk.hung.size(),
-      "\n", DescribeCrashes(plan, counts));
+      "pauses: ", counts.pauses, "; hung disks: ", plan.disk.hung.size(), "\n",
+      DescribeCrashes(plan, counts));
 }
 
 }  // namespace
@@ -330,17 +368,51 @@ std::string DescribeTime(Duration time) {
   return absl::StrCat(time, "ns");
 }
 
+std::string SummarizeCluster(const Plan& plan) {
+  NodeSet left_out;
+  for (const LeftOut& out : plan.left_out) left_out.Insert(out.node);
+  std::string text = DescribeSize(plan);
+  for (const auto& [name, nodes] :
+       {std::pair("Byzantine", plan.liars),
+        std::pair("permanently down", plan.dead),
+        std::pair("lost disks", plan.amnesiacs),
+        std::pair("faulty clocks", plan.false_clocks),
+        std::pair("joining later", plan.joiners),
+        std::pair("excluded from the liveness phase", left_out)}) {
+    if (!nodes.empty())
+      absl::StrAppend(&text, "; ", name, ": ", Describe(nodes));
+  }
+  return absl::StrCat(text, "\n", DescribeChanges(plan));
+}
+
+std::string SummarizeFaults(const Plan& plan, const FaultCounters& faults) {
+  using enum FaultName;
+  // The other counters refine these, or count what also happens in a calm run.
+  static constexpr FaultName kListed[] = {
+      kLie,          kLoss,          kCorruption,  kFullLink,
+      kDuplication,  kLateDuplicate, kReordering,  kSlowLink,
+      kHeldLink,     kScheduler,     kPartition,   kOneWayPartition,
+      kCrash,        kPause,         kSuspension,  kClockJump,
+      kFullDisk,     kHungDisk,      kFailedFsync, kFailedRead,
+      kDamagedValue, kAmnesia,       kMemoryFlip,  kOverload};
+  std::vector<std::string> parts;
+  for (const FaultName name : kListed) {
+    if (faults[name] > 0)
+      parts.push_back(absl::StrCat(FaultNameText(name), " ×", faults[name]));
+  }
+  return absl::StrCat(
+      "faults, which end at ", DescribeTime(plan.heal_at.value()), ": ",
+      parts.empty() ? "only delays" : absl::StrJoin(parts, ", "), "\n");
+}
+
 std::string DescribePlan(const Plan& plan) {
   const Config& config = plan.config;
   const ActionCounts counts = CountActions(plan);
   if (DeclarationOf(config.mode) != nullptr)
     return DescribeDeclared(plan, counts);
-  const int first = MembersOf(config).size();
   return absl::StrCat(
-      "cluster: ", RowOf(config.mode).name, ", ", first,
-      " nodes, f = ", RowOf(config.mode).faults_max(first), ", quorums ",
-      QuorumPolicyName(config.bracha.quorum_policy), ", window ", config.window,
-      " (up to ", config.window_bytes_max, " bytes), retained payloads up to ",
+      DescribeSize(plan), ", window ", config.window, " (up to ",
+      config.window_bytes_max, " bytes), retained payloads up to ",
       config.retained_bytes_max, " bytes on disk and ",
       config.retained_memory_bytes_max, " bytes in memory, a snapshot every ",
       config.snapshot_log_bytes, " bytes of log, in chunks of ",

@@ -153,7 +153,9 @@ class Browser:
 
     def complaints(self) -> list[str]:
         """What the page has written to the console since it was last asked."""
-        return [entry['message'] for entry in self.call('POST', '/se/log', {'type': 'browser'})]
+        # Without a network, the browser's own start page complains too.
+        return [entry['message'] for entry in self.call('POST', '/se/log', {'type': 'browser'})
+                if not entry['message'].startswith('chrome://')]
 
     def screenshot(self) -> bytes:
         return base64.b64decode(self.call('GET', '/screenshot'))

@@ -7,6 +7,7 @@ Where there is no Chromium it says so and passes.
 import json
 import os
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -19,8 +20,10 @@ import browser  # pylint: disable=wrong-import-position
 SIM = os.path.abspath('sim/sim')
 SCENARIOS = os.path.abspath('testdata/scenarios')
 VIOLATED = ['--seed=117', '--nodes=5', '--quorum_policy=n_minus_2f']
+NODE = shlex.join([sys.executable, '-S', os.path.abspath('sim/viewer/node_for_test.py')])
 # Seeds with long runs; what a seed means changes with the faults that there are.
 LONG = [85, 15, 118, 28, 54, 64]
+VERY_LONG_RAFT = 39
 
 
 def page_of(directory: str, name: str, arguments: list[str]) -> tuple[str, Any]:
@@ -137,6 +140,44 @@ class ViewerTest(unittest.TestCase):
         self.assertIsNone(self.selected())
         self.browser.click('#to-violation')
         self.assertEqual(self.selected(), broken)
+
+    def test_both_halves_of_a_conflict_are_lit_and_linked(self):
+        for name, arguments in (('built_in', VIOLATED), ('external', self.external('disagree'))):
+            violation = self.open(name, arguments)['violation']
+            other = violation['conflicts'][0]
+            faded = self.browser.run('''
+                const {causes} = cone(viewer.run, arguments[0], viewer.admits);
+                return [...causes, arguments[0]].filter((each) => !viewer.painter.isLit(each));
+                ''', other)
+            self.assertEqual(faded, [], name)
+            self.browser.click('#conflicts button')
+            self.assertEqual(self.selected(), other)
+            self.browser.click('#conflicts button')
+            self.assertEqual(self.selected(), violation['broken'])
+
+    def external(self, argument):
+        path = os.path.join(self.directory.name, 'external.textproto')
+        with open(path, 'w', encoding='utf-8') as file:
+            file.write('''
+                name: "external" nodes: 3 other_mode: "external" expect {}
+                action { when: "20ms" call { node: "p0" words: '{"type":"propose","value":7}' } }
+                ''')
+        return [path, f'--exec={NODE} {argument}']
+
+    def test_an_external_node_shows_its_state_and_its_decisions(self):
+        self.open('checked', [*self.external(''), f'--check={NODE} checker'])
+        self.assertIn('p2 must not commit\n- commit = 0', self.browser.text('#broken-note'))
+        self.assertEqual(self.state_rows()[1:], [['decided'], ['+', '0', '', '7'],
+                                                 ['state'], ['≠', 'commit', '0', '1']])
+        drawn = self.browser.run('return viewer.layout.drawn.map(messageText)')
+        self.assertEqual(sum('Heartbeat' in text for text in drawn), 2, drawn)
+
+    def test_a_long_run_keeps_its_faults(self):
+        data = self.open('faults', ['--mode=raft', f'--seed={VERY_LONG_RAFT}'])
+        self.assertGreater(data['omitted'], 0, 'VERY_LONG_RAFT needs another seed')
+        kinds = {data['kinds'][row[0]] for row in data['happenings']}
+        self.assertLessEqual({'start', 'omitted', 'faults end'}, kinds)
+        self.assertIn('events in the middle are omitted', self.browser.text('#details-body'))
 
     def test_a_stretch_without_the_event_that_broke_it_says_so(self):
         data = self.open('stretch', [*VIOLATED, '--to=100'])

@@ -24,6 +24,8 @@ class Run {
       deliveries: row[7].map(text),
       convicts: row[8] === 1,
       changes: row[9],
+      states: row[10].map(text),
+      verb: json.declared ? 'decides' : 'delivers',
       said: [],  // Arrows.
       heard: null,
       before: null,  // The one before it on its lane, by index.
@@ -42,6 +44,7 @@ class Run {
       forged: (row[7] & 2) !== 0,
       copy: (row[7] & 4) !== 0,
       late: (row[7] & 8) !== 0,
+      folded: (row[7] & 16) !== 0,
       said: row[8],
       ended: row[9],
       saidBy: row[10] < 0 ? null : row[10],
@@ -49,7 +52,13 @@ class Run {
       phrase: text(row[12]),
     }));
     this.connect();
+    this.conflicts = json.violation?.conflicts ?? [];
     this.isLiar = Array.from({length: this.nodes}, (_, node) => json.liars.includes(node));
+  }
+
+  usedMessages() {
+    const used = new Set(this.arrows.map((arrow) => arrow.kind));
+    return [...new Set(this.messages)].filter((name) => used.has(name));
   }
 
   connect() {
@@ -99,6 +108,7 @@ function fateText(arrow) {
 
 // Whether it only keeps things going: most of a run, and seldom what one looks for.
 function isChatter(arrow) {
+  if (arrow.folded) return true;
   if (arrow.lie) return false;
   return MESSAGES[arrow.kind].chatter || arrow.fate === 'channel down';
 }

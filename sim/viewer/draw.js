@@ -8,13 +8,19 @@ const LABEL_COLUMN = 6.65;  // Pixels; the font has one width.
 function fittingLabel(happening, all, columns) {
   const label = labelOf(happening, all);
   if (label.length <= columns) return label;
-  const brief = label.replace(/^delivers /, '').replaceAll(' = ', '=')
+  const brief = label.replace(/^(delivers|decides) /, '').replaceAll(' = ', '=')
     .replace(/\b[A-Z]+(?= p\d+:)/g, (word) => MESSAGES[word]?.letter || word);
   return shortened(brief, columns);
 }
 
 function labelOf(happening, all) {
-  if (happening.deliveries.length > 0) return 'delivers ' + happening.deliveries.join(', ');
+  const action = actionLabel(happening, all);
+  const parts = happening.kind === 'request' ? [action, ...happening.states] : [...happening.states, action];
+  return parts.filter(Boolean).join('; ');
+}
+
+function actionLabel(happening, all) {
+  if (happening.deliveries.length > 0) return `${happening.verb} ${happening.deliveries.join(', ')}`;
   if (happening.convicts) {
     return happening.effects.filter((effect) => effect.startsWith('convicts '))
       .map((effect) => effect.replace(/ in .*/, '')).join('; ');
@@ -173,6 +179,7 @@ class Painter {
   isLit(index) {
     const {cone, matches, selected} = this.view;
     if (index === selected) return true;
+    if (cone?.isOfViolation) return this.view.admits(this.run.happenings[index]);
     if (cone !== null) return cone.causes.has(index) || cone.effects.has(index);
     return matches === null || matches.has(index);
   }
@@ -198,7 +205,7 @@ class Painter {
       const role = this.role(arrow);
       const isChosen = arrow === chosen;
       const isOwn = arrow.saidBy === selected && arrow.heardBy === null;
-      const isLit = cone !== null ? role !== '' || isChosen || isOwn :
+      const isLit = cone !== null && !cone.isOfViolation ? role !== '' || isChosen || isOwn :
         (arrow.saidBy === null || this.isLit(arrow.saidBy)) &&
         (arrow.heardBy === null || this.isLit(arrow.heardBy));
       ctx.globalAlpha = isChosen ? 1 : this.strength(isLit, 0.12);
@@ -238,7 +245,8 @@ class Painter {
       const x = this.layout.x(happening.node);
       const [mark, color] = markOf(happening);
       ctx.globalAlpha = this.strength(this.isLit(index), 0.25);
-      if (index === broken) this.paintBroken(ctx, x, y);
+      const isFlagged = index === broken || this.run.conflicts.includes(index);
+      if (isFlagged) this.paintFlag(ctx, happening, x, y);
       if (cone !== null && cone.causes.has(index)) this.ring(ctx, x, y, 'cause', []);
       if (cone !== null && cone.effects.has(index)) this.ring(ctx, x, y, 'effect', [2.5, 2.5]);
       if (matches !== null && matches.has(index)) {
@@ -255,7 +263,7 @@ class Painter {
       }
       drawMark(ctx, mark, x, y, palette[color]);
       const columns = Math.floor((this.layout.lane - 16) / LABEL_COLUMN);
-      const label = index === broken ? '' : fittingLabel(happening, this.layout.showAll, columns);
+      const label = isFlagged ? '' : fittingLabel(happening, this.layout.showAll, columns);
       if (label !== '') {
         drawText(ctx, label, x + 9, y - 7,
           palette[color === 'faint' || color === 'ink' ? 'ink' : color]);
@@ -274,17 +282,18 @@ class Painter {
     ctx.setLineDash([]);
   }
 
-  // The event that broke the property.
-  paintBroken(ctx, x, y) {
+  // The event that broke the property, or one that it contradicts.
+  paintFlag(ctx, happening, x, y) {
     ctx.strokeStyle = palette.bad;
     ctx.lineWidth = 3;
     ctx.beginPath();
     ctx.arc(x, y, 13, 0, 2 * Math.PI);
     ctx.stroke();
     ctx.font = 'bold ' + FONT;
-    const happening = this.run.happenings[this.view.broken];
-    const lines = [labelOf(happening, false), `⚑ ${this.run.violation.property} is violated here`];
     const room = this.layout.width - x - 20;
+    const columns = Math.floor(Math.max(room, x - GUTTER - 17) / LABEL_COLUMN);
+    const lines = [shortened(labelOf(happening, false), columns),
+      happening.index === this.view.broken ? `⚑ ${this.run.violation.property} is violated here` : '⚑ in conflict'];
     const widest = Math.max(...lines.map((line) => ctx.measureText(line).width));
     // Beside it where there is room, else on its other side.
     lines.forEach((line, i) => drawText(ctx, line,

@@ -12,7 +12,7 @@ const LANE_AT = 0.22;    // Where in its column a lane stands: labels are right 
 const NOTABLE = new Set(['request', 'reply', 'crash', 'restart', 'join', 'start', 'partition',
   'partition ends', 'faults end', 'disk full', 'read failed', 'pause', 'resume', 'disk fills',
   'disk has space', 'clock jump', 'disk data loss', 'bit flip', 'reconfiguration',
-  'leadership transfer']);
+  'leadership transfer', 'omitted']);
 
 // What begins a span on a lane, and what ends some.
 const SPAN_BEGINS = {crash: 'downs', pause: 'pauses', 'disk fills': 'fulls'};
@@ -46,7 +46,7 @@ class Layout {
     if (this.keep.has(happening.index)) return true;
     if (this.only !== null && !this.only.has(happening.index)) return false;
     if (this.showAll || NOTABLE.has(happening.kind)) return true;
-    return happening.deliveries.length > 0 || happening.convicts ||
+    return happening.deliveries.length > 0 || happening.states.length > 0 || happening.convicts ||
       (happening.heard !== null && !isChatter(happening.heard)) ||
       happening.said.some((arrow) => !isChatter(arrow));
   }
@@ -81,7 +81,7 @@ class Layout {
         y += extra;
         extra = 0;
       }
-      if (happening.index === this.run.violation?.broken) extra = 20;
+      if (happening.index === this.run.violation?.broken || this.run.conflicts.includes(happening.index)) extra = 20;
       if (isNew) {
         if (at !== null) y += zoom * Math.min(15 + 5 * Math.log2(1 + (happening.at - at) / 1e5), 64);
         at = happening.at;

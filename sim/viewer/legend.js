@@ -12,7 +12,7 @@ const LEGEND_LINES = [
   ['reaches a crashed node', {fate: 'to a crashed node'}],
 ];
 const LEGEND_MARKS = [
-  ['delivers', 'square', 'good'],
+  ['delivers or decides', 'square', 'good'],
   ['receives a client request', 'down', 'good'],
   ['responds', 'diamond', 'good'],
   ['convicts a Byzantine node', 'flag', 'bad'],

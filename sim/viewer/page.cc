@@ -1,6 +1,7 @@
 #include "sim/viewer/page.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <utility>
 
@@ -72,6 +73,8 @@ class RunJson {
     json_.Add("nodes", plan.nodes(), "liars", NumbersOf(plan.liars));
     json_.Add("let_go", chronicle_.first(), "ends_early",
               chronicle_.HasStopped());
+    json_.Add("omitted", chronicle_.omitted());
+    json_.Add("declared", DeclarationOf(plan.config.mode) != nullptr);
     json_.Add("late_factor", Chronicle::kLateFactor);
     json_.Add("knows_fates", about_.knows_fates);
     const Focus& focus = about_.focus;
@@ -87,12 +90,18 @@ class RunJson {
     }
     const Violation& violation = *about_.violation;
     std::optional<int64_t> broken;
-    if (const auto by = BrokenBy(chronicle_, violation)) broken = Position(*by);
+    std::vector<int64_t> conflicts;
+    if (const auto by = BrokenBy(chronicle_, violation)) {
+      broken = Position(*by);
+      for (const uint64_t other : ConflictsOf(chronicle_, violation, *by))
+        conflicts.push_back(Position(other));
+    }
     JsonObject json("property", PropertyName(violation.property));
     json.Add("at", violation.at.value(), "what", violation.what);
     json.Add("nodes", NumbersOf(violation.nodes));
     json.Add("instance", NameOf(violation.instance));
-    json.Add("broken", broken, "why", about_.explanation);
+    json.Add("broken", broken, "conflicts", conflicts, "why",
+             about_.explanation);
     json_.Add("violation", std::move(json));
   }
 
@@ -143,11 +152,12 @@ class RunJson {
         changes.Add(Index(change.line),
                     change.value.empty() ? -1 : Index(change.value));
       }
-      happenings.Add(JsonArray(
-          static_cast<int>(h.kind), h.at.value(),
-          h.node.has_value() ? static_cast<int>(h.node->value()) : -1, h.event,
-          Index(h.text), Indexes(h.effects), std::move(instances),
-          Indexes(h.deliveries), h.convicts ? 1 : 0, std::move(changes)));
+      happenings.Add(
+          JsonArray(static_cast<int>(h.kind), h.at.value(),
+                    h.node.has_value() ? static_cast<int>(h.node->value()) : -1,
+                    h.event, Index(h.text), Indexes(h.effects),
+                    std::move(instances), Indexes(h.deliveries),
+                    h.convicts ? 1 : 0, std::move(changes), Indexes(h.states)));
     }
     json_.Add("happenings", std::move(happenings));
   }
@@ -161,7 +171,8 @@ class RunJson {
       const std::string instance =
           c.instance.seq == Seq(0) ? "" : InstanceName(c.instance);
       const int flags = (c.lie ? 1 : 0) | (c.forged ? 2 : 0) |
-                        (c.copy ? 4 : 0) | (c.late ? 8 : 0);
+                        (c.copy ? 4 : 0) | (c.late ? 8 : 0) |
+                        (c.upkeep || c.folded ? 16 : 0);
       arrows.Add(JsonArray(static_cast<int>(c.kind), c.from.value(),
                            c.to.value(), Index(instance), Index(c.value),
                            Index(c.content), static_cast<int>(c.fate), flags,
@@ -219,7 +230,11 @@ std::optional<uint64_t> BrokenBy(const Chronicle& chronicle,
       }
       if (Delivers(happening, id)) last_delivery = here;
     }
-    if (happening.event == 0) continue;
+    // A checker also judges crashes.
+    const bool is_judged_crash = happening.kind == Happening::Kind::kCrash &&
+                                 happening.at == violation.at &&
+                                 IsOwn(violation.property);
+    if (happening.event == 0 && !is_judged_crash) continue;
     last = here;
     if (violation.nodes.Contains(node)) last_of_nodes = here;
   }
@@ -235,6 +250,30 @@ std::optional<uint64_t> BrokenBy(const Chronicle& chronicle,
     return last_delivery;
   }
   return last_of_nodes.has_value() ? last_of_nodes : last;
+}
+
+std::vector<uint64_t> ConflictsOf(const Chronicle& chronicle,
+                                  const Violation& violation, uint64_t broken) {
+  const std::deque<Happening>& all = chronicle.happenings();
+  const Happening& last = all[broken - chronicle.first()];
+  const auto contradicts = [&](const Decider::Decided& earlier) {
+    return std::ranges::any_of(last.decided, [&](const Decider::Decided& each) {
+      return each.slot == earlier.slot && each.value != earlier.value;
+    });
+  };
+  const std::optional<InstanceId>& id = violation.instance;
+  const bool delivers = id.has_value() && Delivers(last, *id) &&
+                        violation.property != Property::kTotality;
+  std::vector<uint64_t> conflicts;
+  for (uint64_t number = chronicle.first(); number < broken; ++number) {
+    const Happening& other = all[number - chronicle.first()];
+    if (!other.node.has_value() || !violation.nodes.Contains(*other.node))
+      continue;
+    if ((delivers && Delivers(other, *id)) ||
+        std::ranges::any_of(other.decided, contradicts))
+      conflicts.push_back(number);
+  }
+  return conflicts;
 }
 
 std::string RunPage(const Chronicle& chronicle, const PageAbout& about) {

@@ -10,19 +10,21 @@
 // The JSON (format 1), in which S is an index into "strings", and times are in
 // virtual nanoseconds:
 //   {"format": 1, "title", "command", "about": [lines], "nodes": n,
-//    "liars": [node], "result", "let_go": happenings that are not in it,
+//    "liars": [node], "result", "let_go": happenings before the first,
+//    "omitted": those in gaps, "declared": whether the mode has a Declaration,
 //    "ends_early": whether later ones are omitted,
 //    "violation": null or {"property", "at", "what", "nodes", "instance",
-//                          "broken": happening or null, "why": text},
+//                          "broken": happening or null, "conflicts": [happening],
+//                          "why": text},
 //    "focus": {"instance", "node"} or nulls, "late_factor", "knows_fates",
 //    "kinds", "messages", "fates": names, "strings": [],
 //    "base": per node [S line, S value, …],
 //    "happenings": [[kind, at, node or -1, event, S text, [S effect …],
 //                    [S instance …], [S delivery …], convicts,
-//                    [S line, S value or -1, …]]],
+//                    [S line, S value or -1, …], [S change of state …]]],
 //    "arrows": [[message, from, to, S instance, S value, S content, fate,
 //                   flags, said, ended, said_by or -1, heard_by or -1, S phrase]]}
-// flags: 1 lie, 2 forged, 4 second copy, 8 late.
+// flags: 1 lie, 2 forged, 4 second copy, 8 late, 16 upkeep or folded.
 //
 // Size: about 150 bytes per event, and of events a Chronicle keeps a bounded
 // number.
@@ -64,6 +66,11 @@ std::string RunPage(const Chronicle& chronicle, const PageAbout& about);
 // None where it is not in the chronicle.
 std::optional<uint64_t> BrokenBy(const Chronicle& chronicle,
                                  const Violation& violation);
+
+// The earlier happenings at the nodes of `violation` that contradict the one that broke it: they
+// deliver its instance, or decide one of its slots differently.
+std::vector<uint64_t> ConflictsOf(const Chronicle& chronicle,
+                                  const Violation& violation, uint64_t broken);
 
 }  // namespace distdb::sim
 

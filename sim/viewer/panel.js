@@ -22,6 +22,7 @@ class Panel {
       el('h2', {}, this.run.title),
       el('p', {}, `${this.run.happenings.length} events on ${this.run.nodes} nodes` +
         (this.run.let_go > 0 ? `; ${this.run.let_go} earlier events are omitted (--from and --to select others)` : '') +
+        (this.run.omitted > 0 ? `; ${this.run.omitted} events in the middle are omitted (--from and --to select them)` : '') +
         (this.run.ends_early ? '; the end of the run is omitted' : '')),
       el('p', {class: 'faint'}, hint), ...this.why());
   }
@@ -49,9 +50,14 @@ class Panel {
       el('p', {class: 'faint'}, `${timeText(happening.at)} · ${happening.kind}` +
         (happening.event > 0 ? ` · event ${happening.event}` : ''))];
     if (run.violation !== null && run.violation.broken === happening.index) {
-      parts.push(el('p', {class: 'broken-note', id: 'broken-note'},
-        `${run.violation.property} is violated here: ${run.violation.what}`), ...this.why());
+      // Further lines are often aligned, such as two states.
+      const [summary, ...details] = run.violation.what.split('\n');
+      parts.push(el('div', {class: 'broken-note', id: 'broken-note'},
+        `${run.violation.property} is violated here: ${summary}`,
+        details.length > 0 ? el('pre', {}, details.join('\n')) : ''),
+      ...this.conflicts(run.conflicts), ...this.why());
     }
+    if (run.conflicts.includes(happening.index)) parts.push(...this.conflicts([run.violation.broken]));
     if (happening.instances.length > 0) {
       parts.push(el('p', {}, ...happening.instances.slice(0, 12).map((id) => el('button', {
         type: 'button', class: 'chip', title: 'Search for this instance',
@@ -64,6 +70,14 @@ class Panel {
     parts.push(...this.messages(happening), ...this.coneParts(happening));
     if (happening.node >= 0) parts.push(...this.stateParts(happening));
     this.body.replaceChildren(...parts);
+  }
+
+  conflicts(indices) {
+    if (indices.length === 0) return [];
+    return [el('h3', {}, 'In conflict with'), el('ul', {id: 'conflicts'}, ...indices.map((index) => {
+      const other = this.run.happenings[index];
+      return el('li', {}, this.jump(index, `${timeText(other.at)} ${nodeName(other.node)} ${labelOf(other, false)}`));
+    }))];
   }
 
   messages(happening) {
@@ -133,7 +147,9 @@ class Panel {
     if (this.run.isLiar[node]) {
       parts.push(el('p', {class: 'faint'}, 'A Byzantine node has no state to show: the adversary controls it.'));
     } else if (shown.length === 0) {
-      parts.push(el('p', {class: 'faint'}, rows.length === 0 ? 'It is down.' : 'Nothing changes.'));
+      const isUnknown = this.run.declared && !rows.some((row) => !/^(node|peers|decided)\|/.test(row.line));
+      parts.push(el('p', {class: 'faint'}, rows.length === 0 ? 'It is down.' :
+        isUnknown ? 'The node has reported no state.' : 'Nothing changes.'));
     } else {
       parts.push(stateTable(shown, own));
     }

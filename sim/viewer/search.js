@@ -4,6 +4,7 @@
 // Names of the choices under "kind", and what each means of an event.
 const MARKED = {
   'delivers': (happening) => happening.deliveries.length > 0,
+  'reports a new state': (happening) => happening.states.length > 0,
   'convicts': (happening) => happening.convicts,
   'sends a Byzantine message': (happening) => happening.said.some((arrow) => arrow.lie),
   'receives a Byzantine message': (happening) => happening.heard !== null && happening.heard.lie,
@@ -63,7 +64,7 @@ function fillChoices(run) {
   const used = new Set(run.happenings.map((happening) => happening.kind));
   document.getElementById('q-kind').append(
     group('notable', 'mark', Object.keys(MARKED)),
-    group('messages', 'message', run.messages.slice(1)),
+    group('messages', 'message', run.usedMessages()),
     group('events', 'event', run.kinds.filter((kind) => used.has(kind))));
 }
 

@@ -145,8 +145,9 @@ function markOf(happening) {
     case 'disk full': case 'read failed': return ['refused', 'bad'];
     case 'Byzantine send': return ['bang', 'bad'];
     case 'Byzantine receive': return ['ring', 'faint'];
-    case 'persisted': case 'loaded': return ['dash', 'faint'];
-    case 'tick': case 'peer up': case 'peer down': return ['dot', 'faint'];
+    case 'persisted': case 'loaded': return happening.states.length > 0 ? ['disc', 'ink'] : ['dash', 'faint'];
+    case 'tick': return happening.states.length > 0 ? ['disc', 'ink'] : ['dot', 'faint'];
+    case 'peer up': case 'peer down': case 'omitted': return ['dot', 'faint'];
     default: return ['disc', 'ink'];
   }
 }

@@ -55,7 +55,7 @@ class Viewer {
   }
 
   drawLegend() {
-    byId('letters').textContent = this.run.messages.slice(1)
+    byId('letters').textContent = this.run.usedMessages()
       .map((name) => `${MESSAGES[name].letter} ${name}`).join(', ');
     const ctx = prepare(byId('legend-canvas'), 560, legendHeight(wholeLegend));
     drawLegend(ctx, wholeLegend, 6, 0, 290);
@@ -170,6 +170,9 @@ class Viewer {
     const inInstance = this.within === 'instance' && instances.length > 0;
     this.admits = inInstance ? (other) => other.instances.some((id) => instances.includes(id)) : () => true;
     this.cone = cone(this.run, this.selected, this.admits);
+    // The parties to a violation are often concurrent, so there the cone alone would hide one of them.
+    this.cone.isOfViolation = this.arrow === null &&
+      (this.selected === this.broken || this.run.conflicts.includes(this.selected));
   }
 
   setWithin(within) {

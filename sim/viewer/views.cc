@@ -32,6 +32,7 @@ Views::Views(const ViewFlags& flags, const Terminal& terminal, const Plan* plan,
   if (!flags.mermaid.empty() || !flags.html.empty()) {
     chronicle_.emplace(plan, names, flags.focus);
     chronicle_->KeepAround(mark);
+    chronicle_->KeepStart(Chronicle::kHappeningsMax / 2);
   }
 }
 
