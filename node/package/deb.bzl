@@ -2,17 +2,18 @@
 
 def _impl(ctx):
     package = ctx.actions.declare_file("distdb.deb")
+    parts = [ctx.file.service, ctx.file.spec_checker, ctx.file.licenses]
+    parts += ctx.files.examples + ctx.files.files
     ctx.actions.run(
         executable = ctx.executable.script,
-        inputs = ctx.files.files + ctx.files.examples + [ctx.file.service],
+        inputs = parts,
         tools = [ctx.executable.distdb, ctx.executable.sim],
         outputs = [package],
         arguments = [
             package.path,
             ctx.executable.distdb.path,
             ctx.executable.sim.path,
-            ctx.file.service.path,
-        ] + [file.path for file in ctx.files.examples + ctx.files.files],
+        ] + [file.path for file in parts],
         mnemonic = "DebianPackage",
         use_default_shell_env = True,
     )
@@ -24,6 +25,7 @@ deb = rule(
         "distdb": attr.label(mandatory = True, executable = True, cfg = "target"),
         "examples": attr.label_list(allow_files = True),
         "files": attr.label_list(allow_files = True),
+        "licenses": attr.label(mandatory = True, allow_single_file = True),
         "script": attr.label(
             mandatory = True,
             executable = True,
@@ -32,5 +34,6 @@ deb = rule(
         ),
         "service": attr.label(mandatory = True, allow_single_file = True),
         "sim": attr.label(mandatory = True, executable = True, cfg = "target"),
+        "spec_checker": attr.label(mandatory = True, allow_single_file = True),
     },
 )

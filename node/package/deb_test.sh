@@ -1,6 +1,6 @@
 #!/bin/bash
 # What the package holds, and that its parts work. (The programs here are those of other tests.)
-#   deb_test BUILD_DEB DISTDB SIM SERVICE CONFIG_PROTO ALERTS DASHBOARD BRACHA_PY EXEC_PAGE FILE…
+#   deb_test BUILD_DEB DISTDB SIM SERVICE SPEC_CHECKER ITS_LICENSES FILE…
 set -euo pipefail
 build=$1
 shift
@@ -28,6 +28,23 @@ distdb-sim fuzz --seeds=2 --exec='python3 root/usr/share/doc/distdb/examples/bra
 zcat root/usr/share/man/man1/distdb.1.gz | grep -F 'distdb serve [\-\-flag'
 zcat root/usr/share/man/man1/distdb.1.gz | grep -F 'peer_turned_away'
 zcat root/usr/share/man/man1/distdb-sim.1.gz | grep -F 'distdb\-sim fuzz'
+
+echo "== the examples meet their specifications, and their bugs do not"
+grep -E '^Suggests: .*java25-runtime-headless' control/control
+grep -q 'MIT License' root/usr/share/doc/distdb/spec_checker.licenses
+[[ -z $(find root -type l) ]]
+fuzz() { # EXIT_CODE SEEDS MODULE PROGRAM
+  local code=0
+  (cd root/usr/share/doc/distdb/examples &&
+    distdb-sim fuzz --jobs=1 --seeds="$2" --spec="$3" --exec="python3 $4") >told || code=$?
+  ((code == $1)) || { cat told && false; }
+}
+fuzz 0 20 Commit.tla commit.py
+fuzz 1 20 Commit.tla 'commit.py presume_yes'
+grep 'property=Spec.Next' told
+fuzz 0 3 BrachaMapping.tla bracha.py
+fuzz 1 5 BrachaMapping.tla 'bracha.py small_quorum'
+grep 'property=Spec.Next' told
 
 echo "== the service runs the program where the package has it"
 unit=root/usr/lib/systemd/system/distdb.service
@@ -92,7 +109,7 @@ grep -q 'client_certificate_file = ' $examples/config.proto
 
 echo "== the page on --exec links only to files that are installed"
 grep -q 'sim/REFERENCE.md. in the source' $examples/exec.md
-grep -oP '\]\(\K(?!https?:)[^)#]+' $examples/exec.md | (cd $examples && xargs ls)
+grep -ohP '\]\(\K(?!https?:)[^)#]+' $examples/*.md | (cd $examples && xargs ls)
 
 echo "== Prometheus and Grafana can load what is for them"
 grep -q 'alert: ' $examples/alerts.yml
