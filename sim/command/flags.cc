@@ -14,6 +14,8 @@
 namespace distdb::sim {
 namespace {
 
+constexpr uint64_t kExecSeeds = 100;
+
 // A flag that the command would not look at promises what does not happen.
 absl::Status CheckTaken(const FlagRow<Flags>& flag, absl::string_view command) {
   if (flag.takers.Have(command)) return absl::OkStatus();
@@ -58,6 +60,8 @@ absl::StatusOr<Flags> ParseFlags(absl::Span<const std::string> arguments) {
     if (!row.ok()) return row.status();
     rows.push_back(*row);
   }
+  if (flags.command == "fuzz" && !flags.exec.empty() && !flags.time)
+    flags.seeds = flags.seeds.value_or(kExecSeeds);
   absl::Status status = CheckCommand(flags.command);
   for (const FlagRow<Flags>* row : rows) {
     if (status.ok()) status = CheckTaken(*row, flags.command);

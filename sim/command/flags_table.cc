@@ -71,7 +71,7 @@ constexpr FlagRow<Flags> kFlags[] = {
     {"spec", "FILE.tla",
      "with --exec: check the nodes' states against this TLA+ module\n"
      "and the .cfg beside it (sim/external/CHECKERS.md, installed as\n"
-     "/usr/share/doc/distdb/examples/checkers.md)",
+     "/usr/share/doc/distdb/examples/CHECKERS.md)",
      &ParseSpec, kExec},
     {"spec_steps", "all|except_restarts|off",
      "which steps must satisfy the specification's Next", &ParseSpec, kExec},

@@ -37,7 +37,8 @@ constexpr Form kForms[] = {
      "[--report=FILE.html] [SHAPE]",
      "runs many seeds and reports the failures"},
     {"fuzz",
-     " --exec=COMMAND --seeds=N [--spec=FILE.tla|--check=COMMAND] [--nodes=n]\n"
+     " --exec=COMMAND [--seeds=100] [--spec=FILE.tla|--check=COMMAND] "
+     "[--nodes=n]\n"
      "         [--liars=N] [--tamper]",
      "does so with your own protocol, in any language"},
     {"fuzz", " --guide=states|random --seeds=N [--traces=-]",

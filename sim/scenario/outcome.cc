@@ -18,7 +18,7 @@ namespace {
 std::string ResultOf(const std::optional<Violation>& violation) {
   if (!violation.has_value()) return "all properties held";
   return absl::StrCat(PropertyName(violation->property), " was violated (",
-                      violation->what, ")");
+                      violation->Summary(), ")");
 }
 
 // In full: what is expected and what is there may begin alike.
