@@ -233,7 +233,7 @@ final class Run {
             change.report.node,
             change.report.isRestart ? "restarts and " : "",
             String.join(", ", change.changed),
-            check.kind() == Check.Kind.STEP ? name + " does not allow" : "violates " + name);
+            name.equals("Next") ? "Next does not allow" : "violates " + name);
   }
 
   private String states(Change change) {

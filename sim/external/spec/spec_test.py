@@ -131,7 +131,7 @@ class Examples(SpecTest):
     def test_a_small_quorum_breaks_an_invariant(self):
         told = self.fuzz(1, flag(EXAMPLES / "bracha.py", "small_quorum"), 10, "--nodes=5",
                          "--spec_steps=off", spec=self.BRACHA)
-        self.assertIn("property=Spec.ReadyConsistent", told)
+        self.assertIn("changes ready in a step that violates ReadyConsistent", told)
         self.assertRegex(told, r"not checked: .*Spec\.Next")
 
     def test_an_unchecked_sender_takes_a_forbidden_step(self):
