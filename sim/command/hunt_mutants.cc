@@ -22,31 +22,27 @@ namespace {
 
 constexpr uint64_t kSeedsDefault = 10'000;
 
-Property PropertyOf(const MutantInfo& mutant) {
-  for (const Property property : kAllProperties) {
-    if (PropertyName(property) == mutant.property) return property;
-  }
-  DISTDB_CHECK(false, "a mutant declares a property that is checked");
-  return Property::kCrash;
-}
-
-// A seed that also fails without the mutant says nothing about it.
-bool Kills(uint64_t seed, const MutantInfo& mutant, RunOptions options) {
-  const Property property = PropertyOf(mutant);
+// The first property that the seed violates with the mutant. A seed that also fails without the
+// mutant says nothing about it.
+std::optional<Property> KillingProperty(uint64_t seed, const MutantInfo& mutant,
+                                        RunOptions options) {
   PlantMutant(mutant.name);
-  if (!RunSeedFor(property, seed, options).violation.has_value()) return false;
+  const std::optional<Violation> violation = RunSeed(seed, options).violation;
+  if (!violation.has_value()) return std::nullopt;
   PlantMutant("");
   options.mutant.clear();
-  if (!RunSeedFor(property, seed, options).violation.has_value()) return true;
+  if (!RunSeed(seed, options).violation.has_value()) return violation->property;
   absl::FPrintF(
       stderr,
       "sim: mutants: --seed=%d%s fails without a mutant, and is skipped\n",
       seed, PrintOptions(options));
-  return false;
+  return std::nullopt;
 }
 
 // Returns whether it was found. Interrupted, it tells how far it came.
 bool Hunt(const MutantInfo& mutant, const Flags& flags) {
+  DISTDB_CHECK(FindProperty(mutant.property).has_value(),
+               "a mutant declares a property that is checked");
   const RunOptions options = OptionsFor(mutant, flags.run);
   const uint64_t seeds_max = flags.seeds.value_or(kSeedsDefault);
   if (!mutant.elusive.empty()) {
@@ -56,22 +52,25 @@ bool Hunt(const MutantInfo& mutant, const Flags& flags) {
   const std::clock_t start = std::clock();
   uint64_t seeds = 0;
   uint64_t seed = 0;
-  bool found = false;
+  std::optional<Property> killer;
   // Its own seed comes first, if it is one of them, and then all in turn.
   const uint64_t own = mutant.seed - flags.first_seed;
   const bool has_own = mutant.seed >= flags.first_seed && own < seeds_max;
-  for (uint64_t next = 0; !found && next < seeds_max && !IsInterrupted();) {
+  for (uint64_t next = 0;
+       !killer.has_value() && next < seeds_max && !IsInterrupted();) {
     const bool is_own = has_own && seeds == 0;
     seed = flags.first_seed + (is_own ? own : next++);
-    found = Kills(seed, mutant, options);
+    killer = KillingProperty(seed, mutant, options);
     ++seeds;
   }
   const double seconds =
       static_cast<double>(std::clock() - start) / CLOCKS_PER_SEC;
-  std::printf(
-      "mutant=%s property=%s seeds=%" PRIu64 " core_seconds=%.2f found=%s\n",
-      std::string(mutant.name).c_str(), std::string(mutant.property).c_str(),
-      seeds, seconds, found ? "yes" : "no");
+  const bool found = killer.has_value();
+  absl::PrintF("mutant=%s property=%s seeds=%d core_seconds=%.2f found=%s\n",
+               mutant.name, mutant.property, seeds, seconds,
+               found ? absl::StrCat("yes seed=", seed,
+                                    " killed_by=", PropertyName(*killer))
+                     : "no");
   std::fflush(stdout);
   if (found && !flags.run.mutant.empty()) {
     absl::FPrintF(stderr, "To shrink the run that killed it:\n  %s\n",

@@ -1,5 +1,5 @@
 // The command `mutants`: plants each bug of sim/mutants in turn and counts
-// the seeds until the property that it declares has broken.
+// the seeds until any property is violated.
 
 #ifndef DISTDB_SIM_COMMAND_HUNT_MUTANTS_H_
 #define DISTDB_SIM_COMMAND_HUNT_MUTANTS_H_
@@ -11,9 +11,10 @@
 namespace distdb::sim {
 
 // For each mutant (or the one of --mutant) a line
-// `mutant=NAME property=P seeds=N core_seconds=S found=yes|no`, at most --seeds
-// seeds each, and `mutants=N found=M` at the end. Returns the exit code: 0 when
-// all are found.
+// `mutant=NAME property=P seeds=N core_seconds=S found=no`, or one that ends in
+// `found=yes seed=K killed_by=Q`. P is the property that it declares, and Q the
+// first that seed K violates. It runs at most --seeds seeds each, and prints
+// `mutants=N found=M` at the end. Returns the exit code: 0 when all are found.
 int HuntMutants(const Flags& flags);
 
 // What is drawn where this bug is looked for: runs of its mode, unless told

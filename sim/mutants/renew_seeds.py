@@ -35,7 +35,7 @@ class Simulator(ABC):
 
     @abstractmethod
     def find(self, bug: Bug, seeds: range) -> int | None:
-        """Returns a seed that violates the mutant's property with the mutant, and not without."""
+        """Returns a seed that violates any property with the mutant, and not without."""
 
     def run(self, command: str, seeds: range, *flags: str) -> str:
         words = [str(self.program), command, f"--first_seed={seeds.start}", f"--seeds={len(seeds)}",
@@ -71,7 +71,7 @@ class NodeSimulator(Simulator):
 
     def find(self, bug: Bug, seeds: range) -> int | None:
         def violating(among: range, *flags: str) -> list[int]:
-            pattern = rf"(?m)^FAIL seed=(\d+) property={bug.words['breaks']} "
+            pattern = r"(?m)^FAIL seed=(\d+) "
             return [int(seed) for seed in re.findall(pattern, self.run("fuzz", among, *flags))]
 
         for seed in violating(seeds, f"--mutant={bug.name}"):

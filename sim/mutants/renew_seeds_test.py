@@ -75,12 +75,12 @@ class ProtocolSimulatorTest(unittest.TestCase):
 class NodeSimulatorTest(ProtocolSimulatorTest):
     kind = "node"
 
-    def test_neither_another_property_nor_a_failure_without_the_mutant_kills_it(self):
+    def test_any_property_kills_it_but_no_failure_without_the_mutant(self):
         failures = [f"FAIL seed={seed} property={name} replay: \n"
-                    for seed, name in enumerate(("Crash", "Integrity", "Integrity"))]
-        outputs = ["".join(failures), failures[1], ""]
+                    for seed, name in enumerate(("Integrity", "Crash", "Integrity"))]
+        outputs = ["".join(failures), failures[0], ""]
         with mock.patch.object(self.simulator, "run", side_effect=outputs):
-            self.assertEqual(self.simulator.find(self.bug, range(3)), 2)
+            self.assertEqual(self.simulator.find(self.bug, range(3)), 1)
 
 
 if __name__ == "__main__":
