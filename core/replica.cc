@@ -486,8 +486,11 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
   const bool is_due = MayTransact() ? tick.now >= NextDeadline()
                                     : tick.now >= expiry_.deadline();
   TellTime(tick, effects);
-  if (time_.TakeNews() && !HasProtocol2() && !apply_.HasBacklog())
+  const bool has_time_news = time_.TakeNews();
+  if (has_time_news && !HasProtocol2() && !apply_.HasBacklog())
     PollExpiry(/*may_be_stale=*/true, effects);
+  if (has_time_news && !MayTransact() && !HasNews(effects))
+    reads_.ServeReady(effects);
   PollTtlGate(effects);
   recovery_->ForgetDeleted(effects);
   values_.Tick(effects);

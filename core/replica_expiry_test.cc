@@ -131,6 +131,38 @@ TEST_P(ReplicaExpiryTest, ARestartKeepsIt) {
   EXPECT_EQ(ValueAt(0), "(nil)");
 }
 
+TEST_P(ReplicaExpiryTest, NoReadShowsAnExpiredKeyAgainAfterARestart) {
+  ASSERT_TRUE(Put(0, "v", {Expiry::Kind::kIn, 1'000}).status.ok());
+  cluster_.Run(2 * kSecond);
+  ASSERT_EQ(ValueAt(0), "(nil)");
+  for (int node = 0; node < 4; ++node) cluster_.Crash(node);
+  cluster_.Restart(0);
+  cluster_.Run(2 * kSecond);
+  const auto ask = [&](const Command& read) {
+    const size_t before = cluster_.replies(0).size();
+    cluster_.Step(0, Request{ClientId(1), RequestId(before + 1), read});
+    return before;
+  };
+  const Command reads[] = {
+      Get{.key = "k", .stale = true},
+      Get{.key = "other", .stale = true, .more_keys = {"k"}},
+      Get{.stale = true, .keys_only = true}, List{.stale = true}};
+  for (const Command& read : reads) {
+    const size_t reply = ask(read);
+    cluster_.Run(cluster_.replica(0).config().request_timeout + kSecond);
+    EXPECT_THAT(cluster_.replies(0).at(reply).status.ToString(),
+                HasSubstr("does not know the time"));
+  }
+  const size_t other = ask(Get{.key = "other", .stale = true});
+  EXPECT_TRUE(cluster_.replies(0).at(other).status.ok());
+
+  const size_t waiting = ask(reads[0]);
+  for (int node = 1; node < 4; ++node) cluster_.Restart(node);
+  cluster_.Run(2 * kSecond);
+  EXPECT_TRUE(cluster_.replies(0).at(waiting).status.ok());
+  EXPECT_TRUE(cluster_.replies(0).at(waiting).entries.empty());
+}
+
 TEST_P(ReplicaExpiryTest, NodesOfAnEarlierReleaseGetNoSuchWrite) {
   // Node 3 tells no life.
   cluster_.Crash(3);

@@ -34,6 +34,21 @@ absl::Status CheckKey(absl::string_view what, absl::string_view key,
   return TooLong(what, key.size(), bytes_max);
 }
 
+// Without a log, a store has no time after a start until the node knows it. It would show keys that
+// the node has reported as expired before. The own clock only selects the reads that must wait.
+bool MayShowExpiredKey(const Command& read, const Store& store,
+                       const Timekeeper& time) {
+  const int64_t now = time.wall_now().value() / kMillisecond;
+  if (store.time() != 0 || store.next_expiry() > now) return false;
+  const Get* const get = std::get_if<Get>(&read);
+  // A Get without a key is the barrier of a read of any keys.
+  if (get == nullptr || get->key.empty()) return true;
+  return get->AnyKey([&](const std::string& key) {
+    const EntryPtr entry = store.Peek(key);
+    return entry != nullptr && entry->expires_at <= now;
+  });
+}
+
 }  // namespace
 
 void ReadQueue::Add(const Request& request, Dot at_least, bool stale,
@@ -112,6 +127,7 @@ bool ReadQueue::IsInDoubt(const Command& read) const {
 bool ReadQueue::IsReady(const Command& read, Dot at_least,
                         uint64_t ticket) const {
   if (store_.is_mid_write()) return false;
+  if (!has_one_log_ && MayShowExpiredKey(read, store_, time_)) return false;
   return HasApplied(at_least) && replicator_.ReadableUpTo() >= ticket &&
          !IsInDoubt(read) && (ticket == 0 || !time_.AwaitsTicks());
 }
@@ -203,6 +219,11 @@ absl::Status ReadQueue::TimeoutError(const Waiting& read) const {
     return absl::DeadlineExceededError(
         "this node is still applying a long write or a snapshot, or waits for "
         "the repair of a damaged value; retry, or use another node");
+  }
+  if (!has_one_log_ && MayShowExpiredKey(read.command, store_, time_)) {
+    return absl::UnavailableError(
+        "this node does not know the time, so it cannot tell which keys have "
+        "expired; correct the clocks, or start more nodes");
   }
   if (!HasApplied(read.at_least)) {
     return absl::DeadlineExceededError(

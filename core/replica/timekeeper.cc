@@ -20,8 +20,8 @@ constexpr Duration kOutage = 5 * kSecond;
 constexpr Duration kFirstTicksWithin = 3 * kSecond;
 
 constexpr Duration kReportsWithin = 1500 * kMillisecond;
-constexpr char kUnknownTime[] =
-    "this node does not know the time, so it grants no TTL";
+// ReadQueue's error begins alike.
+constexpr char kUnknownTime[] = "this node does not know the time";
 
 }  // namespace
 
@@ -30,9 +30,10 @@ bool IsForUnknownTime(const absl::Status& status) {
 }
 
 absl::Status Timekeeper::Refusal(NodeSet peers) const {
-  std::string text = absl::StrCat(kUnknownTime,
-                                  ", and the write was not applied: a majority "
-                                  "of the clocks must agree within a second");
+  std::string text = absl::StrCat(
+      kUnknownTime,
+      ", so it grants no TTL, and the write was not applied: a majority "
+      "of the clocks must agree within a second");
   for (const NodeId peer : peers) {
     const std::optional<Duration> ahead = clocks_.AheadOfOwn(peer);
     if (!ahead.has_value()) {
