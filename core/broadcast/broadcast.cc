@@ -150,7 +150,8 @@ void Broadcast::HandleSend(NodeId from, const Message& message,
   }
   // Also if another peer's copy came first: that peer may have no more.
   const Sync& sync = syncs_[from.value()][id.origin.value()];
-  if (id.seq <= sync.end) heard_at_[from.value()] = now_;
+  // While this node works through one source's payloads, those of the others wait in its queues.
+  if (id.seq <= sync.end) std::ranges::fill(heard_at_, now_);
   if (sync.overtaken && stream.received >= sync.pulled &&
       stream.received < sync.end) {
     Pull(from, id.origin, effects);
@@ -203,7 +204,6 @@ Time Broadcast::SourceEndsAt(NodeId origin) const {
   if (!peers_[source].up ||
       syncs_[source][origin.value()].end <= streams_[origin.value()].received)
     return now_;
-  // Its payloads of other streams count too, since they share the channel.
   return std::max(now_, heard_at_[source] + config_.resend_interval_max);
 }
 
