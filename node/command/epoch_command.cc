@@ -25,6 +25,7 @@
 #include "node/config/config.h"
 #include "node/config/roster.h"
 #include "node/members/added_node.h"
+#include "node/members/cluster_directory.h"
 
 ABSL_DECLARE_FLAG(std::string, host);
 ABSL_DECLARE_FLAG(bool, yes);
@@ -152,6 +153,7 @@ absl::Status EpochCommand::Change(membership::ChangeRequest request) {
     }
     const uint32_t before = members().number;
     absl::Status status = CheckAllTakePart(id);
+    if (status.ok() && request.verb != Verb::kAdd) BeginLeaving(dir_, id);
     if (status.ok()) status = epochs_.Change(request);
     if (!status.ok()) return status;
     if (members().number == before)
@@ -299,6 +301,7 @@ int RunEpochCommand(const std::string& dir, const std::string& verb,
              : verb == "remove"  ? command.Remove(id)
                                  : command.Cancel();
   }
+  if (id != 0) EndLeaving(dir, id, status);
   if (status.ok()) return kExitDone;
   if ((*epochs)->coordinator().IsAnyPaused() && verb != "cancel")
     Warn(

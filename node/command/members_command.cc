@@ -334,6 +334,7 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
     return begun;
   const Verb verb = request.verb;
   const bool trusts_none = verb == Verb::kUpgrade || IsOrderedByFiles();
+  const bool retires_machine = verb == Verb::kRemove || verb == Verb::kReplace;
   request.is_sure = absl::GetFlag(FLAGS_yes);
   bool has_requested = false;
   using Step = ChangeCommand::Step;
@@ -367,6 +368,7 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
         command.HandleDraft(DraftNewNode(client, dir, id, listing));
         break;
       case Step::kRequest:
+        if (retires_machine) BeginLeaving(dir, id);
         // The node that was asked may be ignoring it.
         if (trusts_none && std::exchange(has_requested, true))
           client.TurnToNext();
@@ -394,6 +396,7 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
         command.HandleResult(absl::OkStatus());
         break;
       case Step::kDone:
+        if (retires_machine) EndLeaving(dir, id, command.result());
         return command.result();
     }
   }
@@ -506,6 +509,8 @@ int RunLogCommand(const std::string& dir, const std::string& verb,
       id, [&](DatabaseClient& client, const ClusterListing& listing) -> int {
         if (verb.empty()) return ListMembers(client, dir, listing);
         if (id != 0 && listing.members.count(id) == 0 && !IsOrderedByFiles()) {
+          // A command that has removed it may have been killed.
+          DirectoryKeeper(dir).Record(listing);
           return Fail(kExitFailed,
                       absl::StrCat("node ", id, " is not a member"));
         }

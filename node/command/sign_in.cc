@@ -135,7 +135,7 @@ absl::StatusOr<AddressesByApplication> ClientAddressesIn(const std::string& dir,
     return status;
   for (uint32_t i = 0; i < kNodesMax; ++i) {
     const uint32_t id = (last + i) % kNodesMax + 1;
-    if (!nodes->current.contains(id)) continue;
+    if (!nodes->current.contains(id) || nodes->leaving.contains(id)) continue;
     const NodeConfig& config = nodes->current.at(id);
     const std::string& address = FindMember(config, id).client_address();
     if (!address.empty()) addresses[config.application()].push_back(address);

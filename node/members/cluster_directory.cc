@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <string>
 #include <system_error>
@@ -37,6 +38,11 @@ ConfigsByNode ConfigsIn(const std::string& dir, uint64_t cluster_id) {
       configs[NodeId(id - 1)] = *std::move(config);
   }
   return configs;
+}
+
+// It holds the machine's key, and so does not apply to a later machine with that number.
+std::string LeavingPath(const std::string& dir, uint32_t id) {
+  return absl::StrCat(dir, "/node-", id, ".leaving");
 }
 
 // Each node as its own file has it.
@@ -166,6 +172,10 @@ absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir) {
     const bool is_member =
         listed != record->roster.end() &&
         listed->second.machine.key == FindMember(config, id).public_key();
+    if (std::string key;
+        std::getline(std::ifstream(LeavingPath(dir, id)), key) &&
+        key == FindMember(config, id).public_key())
+      nodes.leaving.insert(id);
     (is_member || !is_complete ? nodes.current : nodes.removed)[id] =
         std::move(config);
   }
@@ -178,6 +188,22 @@ absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir) {
       nodes.replaced.push_back(*std::move(config));
   }
   return nodes;
+}
+
+void BeginLeaving(const std::string& dir, uint32_t id) {
+  const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
+  if (!config.ok()) return;
+  // If the directory cannot be written, the command warns of that as it records the members.
+  ReplaceFileDurably(LeavingPath(dir, id),
+                     FindMember(*config, id).public_key() + "\n")
+      .IgnoreError();
+}
+
+void EndLeaving(const std::string& dir, uint32_t id,
+                const absl::Status& result) {
+  if (absl::IsUnavailable(result) || absl::IsDeadlineExceeded(result)) return;
+  std::error_code none;
+  std::filesystem::remove(LeavingPath(dir, id), none);
 }
 
 Members FoundersIn(const std::string& dir, uint64_t cluster_id) {

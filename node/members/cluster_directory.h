@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -47,8 +48,16 @@ struct DirectoryNodes {
   std::map<uint32_t, NodeConfig> removed;
   // The ".old" files, of machines whose number another one has taken.
   std::vector<NodeConfig> replaced;
+  // Those of `current` that a command may have removed or replaced without recording it.
+  std::set<uint32_t> leaving;
 };
 absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir);
+
+// Before a command asks the cluster to remove or replace this node's machine.
+void BeginLeaving(const std::string& dir, uint32_t id);
+// When that command ends. The node stays `leaving` if `result` does not show what has happened.
+void EndLeaving(const std::string& dir, uint32_t id,
+                const absl::Status& result);
 
 // Configuration 0, by the files that `init` wrote. It is empty if none of them is left.
 Members FoundersIn(const std::string& dir, uint64_t cluster_id);
