@@ -294,6 +294,45 @@ class FoundingTest(unittest.TestCase):
                     removed.setblocking(False)
                     self.assertRaises(BlockingIOError, removed.accept)
 
+    def test_no_command_connects_to_a_machine_whose_removal_was_killed(self):
+        for mode in ('ordered', 'raft', 'bracha'):
+            with self.subTest(mode), Machines(mode, VOTERS[mode] + 1) as cluster:
+                cluster.found_and_write()
+                witness = cluster.redis(2)
+                lines = witness('DISTDB.MEMBERS').count('\n')
+                cluster.spawn(99, [cluster.program, 'members', 'remove', '1',
+                                   f'--dir={cluster.data}'])
+                # Without a pause, so that the command has not seen its result yet.
+                while cluster.processes[99].poll() is None:
+                    with contextlib.suppress(RedisError, OSError):
+                        if witness('DISTDB.MEMBERS').count('\n') < lines:
+                            break
+                cluster.kill(99)
+                cluster.kill(1)
+                with socket.create_server((cluster.host(1), cluster.port)) as removed:
+                    cluster.operate('get', 'k', '--stale')
+                    removed.setblocking(False)
+                    self.assertRaises(BlockingIOError, removed.accept)
+
+    def test_the_stopped_founder_of_a_grown_cluster_confirms_no_backup(self):
+        for mode in ('ordered', 'raft', 'bracha'):
+            with self.subTest(mode), Machines(mode, voters=1) as cluster:
+                def back_up(name, cluster=cluster):
+                    cluster.kill(1)
+                    return cluster.run('backup', f'{cluster.folder}/{name}',
+                                       f'--data_dir={cluster.disk(1)}',
+                                       f'--config={cluster.config(1)}')
+
+                cluster.found_and_write()
+                self.assertEqual(back_up('alone').returncode, 0)
+                cluster.start(1)
+                cluster.await_data(1)
+                with cluster.adding(2):
+                    cluster.start(2)
+                grown = back_up('grown')
+                self.assertEqual(grown.returncode, 1)
+                self.assertIn('may lack acknowledged writes', grown.stderr)
+
     def test_a_removed_endpoint_vouches_for_no_backup(self):
         with EndpointCluster('node/distdb', endpoints=2) as cluster:
             cluster.init()

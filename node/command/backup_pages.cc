@@ -109,9 +109,9 @@ class StoppedNodePages final : public BackupPages {
            !node_.findings.uncertain_keys.empty() || node_.store.is_restoring();
   }
   std::string WhyStale() const override {
-    return node_.config.members_size() > 1 ? "it holds only those that had "
-                                             "reached this node when it stopped"
-                                           : "";
+    return node_.has_peers ? "it holds only those that had "
+                             "reached this node when it stopped"
+                           : "";
   }
 
  private:

@@ -113,6 +113,15 @@ ReplayPlan PlanReplay(const Config& core, StoppedNode& node) {
   return PlanDamagedLog(core, log, node.findings);
 }
 
+// The configuration file lists only the first members.
+bool HasPeers(const NodeConfig& config) {
+  const absl::StatusOr<SavedRoster> last =
+      ReadRoster(InDataDir(config, kLastMembers), config.cluster_id());
+  if (!last.ok()) return true;
+  if (!last->roster.empty()) return last->roster.size() > 1;
+  return config.members_size() > 1;
+}
+
 absl::StatusOr<StoppedNode> ReadNode(const std::string& data_dir,
                                      const std::string& config_path,
                                      bool reads_retired) {
@@ -132,6 +141,7 @@ absl::StatusOr<StoppedNode> ReadNode(const std::string& data_dir,
                    .log = *std::move(opened),
                    .store = Store(),
                    .findings = {.damaged = log.damage()}};
+  node.has_peers = HasPeers(node.config);
   const Sha256Digester digester;
   const Config core = CoreConfig(node.config, &digester);
   node.store = ReplayStore(core, PlanReplay(core, node), log, node.findings);

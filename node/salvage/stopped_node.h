@@ -22,6 +22,7 @@ struct StoppedNode {
   std::unique_ptr<StoppedLog> log;  // Keeps the directory locked.
   Store store;  // Its stored values have not been read yet, and may be damaged.
   Findings findings;
+  bool has_peers = true;  // By the last members that it knew.
 };
 
 // If `config_path` is empty, it looks for the cluster's files in `data_dir`, beside it, and in
