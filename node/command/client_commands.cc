@@ -312,11 +312,22 @@ int RunList(const std::vector<std::string>& arguments) {
       ConnectToData,
       [&](DatabaseClient& client,
           const DatabaseClient::Freshness& freshness) -> absl::StatusOr<int> {
-        const absl::StatusOr<std::vector<KeyValue>> entries =
-            client.List(arguments.empty() ? "" : arguments[0], freshness);
+        const std::string prefix = arguments.empty() ? "" : arguments[0];
+        absl::StatusOr<std::vector<KeyValue>> entries =
+            freshness.stale ? client.List(prefix, freshness)
+                            : client.ListAtOnce(prefix, freshness);
+        const absl::Status at_once = entries.status();
+        if (absl::IsOutOfRange(at_once))
+          entries = client.List(prefix, freshness);
         if (!entries.ok()) return entries.status();
         for (const KeyValue& entry : *entries) PrintEntry(entry, *form);
-        return kExitDone;
+        if (at_once.ok()) return kExitDone;
+        return Fail(kExitFailed,
+                    absl::StrCat("the list was read in pages, and may show a "
+                                 "part of a write (",
+                                 at_once.message(),
+                                 "); use a longer prefix, or accept that with "
+                                 "--stale"));
       });
 }
 

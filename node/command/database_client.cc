@@ -213,10 +213,26 @@ absl::StatusOr<std::vector<KeyValue>> DatabaseClient::List(
     const std::string& prefix, const Freshness& freshness) {
   std::vector<KeyValue> entries;
   for (;;) {
-    const absl::StatusOr<bool> more = ListPage(prefix, freshness, entries);
+    const absl::StatusOr<bool> more =
+        ListPage(prefix, freshness, absl::StrCat(kPageKeys), entries);
     if (!more.ok()) return more.status();
     if (!*more) return entries;
   }
+}
+
+absl::StatusOr<std::vector<KeyValue>> DatabaseClient::ListAtOnce(
+    const std::string& prefix, const Freshness& freshness) {
+  std::vector<KeyValue> entries;
+  // Unlike a long read, a short page delays no write.
+  absl::StatusOr<bool> more =
+      ListPage(prefix, freshness, absl::StrCat(kPageKeys), entries);
+  if (!more.ok()) return more.status();
+  if (!*more) return entries;
+  entries.clear();
+  more = ListPage(prefix, freshness, "ALL", entries);
+  if (more.ok() && !*more) return entries;
+  return absl::OutOfRangeError(more.ok() ? "it exceeds the limit of a reply"
+                                         : more.status().message());
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginAtNodeWithData(
@@ -511,12 +527,13 @@ absl::StatusOr<std::vector<RespValue>> DatabaseClient::CallAll(
 
 absl::StatusOr<bool> DatabaseClient::ListPage(const std::string& prefix,
                                               const Freshness& freshness,
+                                              std::string limit,
                                               std::vector<KeyValue>& entries) {
   // The smallest key after the last one has a zero byte more.
   const std::string start =
       entries.empty() ? "" : entries.back().key + std::string(1, '\0');
   std::vector<std::string> words{"DISTDB.LIST", prefix, start,
-                                 absl::StrCat(kPageKeys)};
+                                 std::move(limit)};
   freshness.AddTo(words);
   absl::StatusOr<RespValue> answer = Call(std::move(words));
   if (!answer.ok()) return answer.status();

@@ -74,6 +74,10 @@ class DatabaseClient {
                                                   const Freshness& freshness);
   absl::StatusOr<std::vector<KeyValue>> List(const std::string& prefix,
                                              const Freshness& freshness);
+  // The same in one request, which is atomic in the modes with a log. OutOfRange if that cannot
+  // hold all keys.
+  absl::StatusOr<std::vector<KeyValue>> ListAtOnce(const std::string& prefix,
+                                                   const Freshness& freshness);
 
   struct BackupPage {
     uint64_t session = 0;
@@ -175,7 +179,7 @@ class DatabaseClient {
   absl::Status WriteAtomically(Requests requests, uint64_t restore_id);
   // Appends one page; says whether there are more keys after it.
   absl::StatusOr<bool> ListPage(const std::string& prefix,
-                                const Freshness& freshness,
+                                const Freshness& freshness, std::string limit,
                                 std::vector<KeyValue>& entries);
 
   Access access_;

@@ -235,6 +235,10 @@ TEST_P(TransactionsTest, AReadOfManyKeysSeesOneState) {
       expect_all_or_none(with_keys(name, all), all);
     expect_all_or_none({"KEYS", "k*"}, all);
     expect_all_or_none({"DBSIZE"}, all);
+    const Finished list =
+        RunDistdb({"list", "--addr=" + ToString(cluster->endpoint(2))});
+    EXPECT_EQ(list.exit, (ChildExit{0, 0})) << list.err;
+    EXPECT_THAT(std::ranges::count(list.out, '\n'), ::testing::AnyOf(0, all));
   }
 }
 

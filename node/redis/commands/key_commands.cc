@@ -145,8 +145,9 @@ TaskPtr ParseKeys(CommandArguments& arguments) {
 
 TaskPtr ParseList(CommandArguments& arguments) {
   uint32_t limit = 0;
-  if (!absl::SimpleAtoi(arguments[3], &limit) || limit < 1 ||
-      limit > kListLimitMax) {
+  if (!absl::EqualsIgnoreCase(arguments[3], "all") &&
+      (!absl::SimpleAtoi(arguments[3], &limit) || limit < 1 ||
+       limit > kListLimitMax)) {
     return MakeError(absl::StrCat("ERR limit ", Quote(arguments[3]),
                                   ": must be between 1 and ", kListLimitMax));
   }

@@ -184,6 +184,51 @@ class ListTask : public Single {
   }
 };
 
+// A page that is as long as a reply may be, read in slices.
+class LongListTask : public Task {
+ public:
+  explicit LongListTask(List list)
+      : Task(Access::kReadAlone), list_(std::move(list)) {
+    list_.limit = kSliceKeys;
+  }
+
+  ReadSpan Span() const override { return ReadSpan::kSlices; }
+  size_t reply_bytes() const override {
+    return Task::reply_bytes() + entries_.size();
+  }
+
+  void Start(std::vector<PartRequest>& requests) override {
+    requests.push_back({0, list_});
+  }
+
+  void HandleReply(uint32_t /*part*/, Reply from,
+                   std::vector<PartRequest>& requests) override {
+    if (!from.status.ok()) {
+      AppendStatus(from.status, reply());
+      return Finish();
+    }
+    for (const KeyValue& entry : from.entries) {
+      AppendBulk(entry.key, entries_);
+      AppendBulk(entry.value, entries_);
+    }
+    count_ += from.entries.size();
+    if (from.more && !from.entries.empty() &&
+        entries_.size() < kReplyBytesMax) {
+      list_.start = KeyAfter(from.entries.back().key);
+      return Start(requests);
+    }
+    AppendArrayHeader(1 + 2 * count_, reply());
+    AppendInteger(from.more ? 1 : 0, reply());
+    reply().append(std::exchange(entries_, {}));
+    Finish();
+  }
+
+ private:
+  List list_;
+  std::string entries_;
+  size_t count_ = 0;
+};
+
 // Goes through all keys with the pattern's prefix, page by page.
 class KeysTask : public Task {
  public:
@@ -285,6 +330,7 @@ TaskPtr MakeKeys(std::string pattern) {
 }
 
 TaskPtr MakeList(List list) {
+  if (list.limit == 0) return std::make_unique<LongListTask>(std::move(list));
   return std::make_unique<ListTask>(std::move(list));
 }
 
