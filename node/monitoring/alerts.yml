@@ -40,6 +40,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "the clock of node {{ $labels.node }} is {{ $value | humanizeDuration }} off"
+      - alert: DistdbTimeUnknown
+        expr: distdb_time_unknown == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} grants no TTL: no majority of the clocks agrees"
       - alert: DistdbLastCopy
         expr: distdb_holds_last_copy == 1
         for: 1m

@@ -7,6 +7,7 @@ tests:
       - {series: 'up{job="distdb", instance="b"}', values: "0x10"}
       - {series: 'distdb_nodes_needed{job="distdb", instance="a"}', values: "3x10"}
       - {series: 'distdb_peer_up{job="distdb", instance="a", node="2"}', values: "0x10"}
+      - {series: 'distdb_time_unknown{job="distdb", instance="a"}', values: "0 0 1x8"}
       - {series: 'distdb_log_damaged_files{job="distdb", instance="a"}', values: "0 0 1x8"}
       - {series: 'distdb_keys_corrected_total{job="distdb", instance="a"}', values: "0 0 2x8"}
       - {series: 'distdb_faults_proven_total{job="distdb", instance="a", node="4", kind="forged_send"}', values: "3x10"}
@@ -46,6 +47,12 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: distdb, node: "2"}
             exp_annotations: {summary: "the clock of node 2 is 1h 0m 0s off"}
+      - {eval_time: 2m, alertname: DistdbTimeUnknown, exp_alerts: []}
+      - eval_time: 3m
+        alertname: DistdbTimeUnknown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: distdb, instance: a}
+            exp_annotations: {summary: "a grants no TTL: no majority of the clocks agrees"}
       - {eval_time: 1m, alertname: DistdbDiskFull, exp_alerts: []}
       - eval_time: 2m
         alertname: DistdbDiskFull
