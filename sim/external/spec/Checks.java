@@ -40,7 +40,15 @@ final class Checks {
     }
     ofBehavior.forEach(check -> checked.add(check.property()));
     ofProperties.forEach(check -> checked.add(check.property()));
+    if (steps == Steps.EXCEPT_RESTARTS) {
+      addNotChecked("Restarts");
+    }
     requireSomething(steps);
+  }
+
+  /** Lists what has no name in the specification. The simulator rejects a name that recurs. */
+  void addNotChecked(String name) {
+    notChecked.add(checked.contains(name) ? name + "_" : name);
   }
 
   private void addBehavior(Steps steps) {

@@ -69,6 +69,18 @@ final class Evaluator extends PredicateTool {
     return getSpecProcessor().getModuleTbl().getModuleNodes();
   }
 
+  /** The modules that are instantiated, and those that they extend. */
+  Set<ModuleNode> instantiated() {
+    Set<ModuleNode> all = new HashSet<>();
+    for (ModuleNode module : modules()) {
+      if (module.isInstantiated()) {
+        all.add(module);
+        all.addAll(module.getExtendedModuleSet(true));
+      }
+    }
+    return all;
+  }
+
   private void removePlaceholders(ModuleNode module) {
     for (OpDefNode definition : module.getOpDefs()) {
       if (isModelValue(assigned(definition), UNEVALUATED)) {
@@ -96,13 +108,7 @@ final class Evaluator extends PredicateTool {
   /** Finds the definitions to cache. After this, only values may be assigned to names. */
   void findDefinitions() {
     // Their definitions have another value in each instance.
-    Set<ModuleNode> substituted = new HashSet<>();
-    for (ModuleNode module : modules()) {
-      if (module.isInstantiated()) {
-        substituted.add(module);
-        substituted.addAll(module.getExtendedModuleSet(true));
-      }
-    }
+    Set<ModuleNode> substituted = instantiated();
     ModuleNode root = getRootModule();
     for (SymbolNode[] names : new SymbolNode[][] {root.getOpDefs(), root.getConstantDecls()}) {
       for (SymbolNode name : names) {
@@ -146,6 +152,15 @@ final class Evaluator extends PredicateTool {
       throw new Assert.TLCRuntimeException("Its value is not a boolean, but " + value);
     }
     return truth.val;
+  }
+
+  boolean isUnchanged(SemanticNode node, Context c, TLCState s0, TLCState s1) {
+    try {
+      return eval(node, c, s0, s1, EvalControl.Clear, CostModel.DO_NOT_RECORD)
+          .equals(eval(node, c, s1, null, EvalControl.Clear, CostModel.DO_NOT_RECORD));
+    } catch (RuntimeException _) {
+      return false; // For example, its type changes.
+    }
   }
 
   /** Makes evaluation throw after this many further operators, until the next run. */

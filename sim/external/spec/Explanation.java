@@ -10,6 +10,7 @@ import static tlc2.tool.ToolGlobals.OPCODE_prime;
 import static tlc2.tool.ToolGlobals.OPCODE_sa;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -31,16 +32,24 @@ final class Explanation {
   /** About a second. Unlike a limit of time, it gives the same answer in every process. */
   private static final int MAX_OPERATORS = 3_000_000;
 
+  private static final Comparator<Miss> CLOSER =
+      Comparator.<Miss>comparingLong(miss -> miss.distance)
+          .thenComparingInt(miss -> -miss.conjunct.node().getLocation().beginLine());
+
   /** A false conjunct, with the definitions and the values of the quantifiers that lead to it. */
   private static final class Miss {
     final Formula conjunct;
+    final TLCState s0;
+    final TLCState s1;
     final List<String> definitions = new ArrayList<>();
     final List<String> bindings = new ArrayList<>();
     long distance;
     boolean isChosen;
 
-    Miss(Formula conjunct, long distance) {
+    Miss(Formula conjunct, TLCState s0, TLCState s1, long distance) {
       this.conjunct = conjunct;
+      this.s0 = s0;
+      this.s1 = s1;
       this.distance = distance;
     }
   }
@@ -52,7 +61,13 @@ final class Explanation {
     formula.evaluator().limit(MAX_OPERATORS);
     Miss miss = find(formula, s0, s1);
     if (miss == null || formula.evaluator().isExhausted()) {
-      miss = new Miss(formula, GUARD);
+      miss = new Miss(formula, s0, s1, GUARD);
+    }
+    while (findInWitness(miss) instanceof Miss inner) {
+      inner.definitions.addAll(0, miss.definitions);
+      inner.bindings.addAll(0, miss.bindings);
+      inner.isChosen = miss.isChosen;
+      miss = inner;
     }
     var lines = new ArrayList<String>();
     String path = String.join(" > ", miss.definitions);
@@ -68,6 +83,30 @@ final class Explanation {
     return lines;
   }
 
+  /**
+   * The false conjunct for the closest witness of an existential guard, or null. Of equally close
+   * ones it takes the one that gets furthest. `find` leaves this out, since it tries every action.
+   */
+  private static Miss findInWitness(Miss guard) {
+    Formula exists = guard.conjunct;
+    if (exists.opcode() != OPCODE_be) {
+      return null;
+    }
+    Miss closest = null;
+    try {
+      for (Formula instance : exists.instances(guard.s0, guard.s1)) {
+        if (find(instance, guard.s0, guard.s1) instanceof Miss miss
+            && miss.conjunct != instance
+            && (closest == null || CLOSER.compare(miss, closest) < 0)) {
+          closest = bind(miss, exists, instance);
+        }
+      }
+    } catch (RuntimeException | StackOverflowError _) {
+      return null;
+    }
+    return exists.evaluator().isExhausted() ? null : closest;
+  }
+
   /** Null if the formula holds. */
   private static Miss find(Formula formula, TLCState s0, TLCState s1) {
     boolean isAction = formula.node().getLevel() >= Evaluator.ACTION;
@@ -80,7 +119,7 @@ final class Explanation {
     } catch (RuntimeException | StackOverflowError _) {
       // A conjunct after a false one need not have a value.
     }
-    return miss != null ? miss : new Miss(formula, isAction ? EFFECT : GUARD);
+    return miss != null ? miss : new Miss(formula, s0, s1, isAction ? EFFECT : GUARD);
   }
 
   private static Miss findInside(Formula formula, boolean isAction, TLCState s0, TLCState s1) {

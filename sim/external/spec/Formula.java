@@ -31,6 +31,16 @@ record Formula(Evaluator evaluator, ExprNode node, Context context) {
     return evaluator.holds(node, context, s0, s1);
   }
 
+  /** Whether this says nothing about the step: it is constant, or `[A]_v` and v is unchanged. */
+  boolean isVacuous(TLCState s0, TLCState s1) {
+    if (opcode() == ToolGlobals.OPCODE_sa) {
+      return evaluator.isUnchanged(operand(1).node, context, s0, s1);
+    }
+    return unfold() instanceof Formula meaning
+        ? meaning.isVacuous(s0, s1)
+        : level() == Evaluator.CONSTANT;
+  }
+
   int level() {
     return evaluator.level(node, context);
   }
@@ -73,13 +83,8 @@ record Formula(Evaluator evaluator, ExprNode node, Context context) {
     return switch (node) {
       case LabelNode label -> with((ExprNode) label.getBody(), context);
       case LetInNode let -> with(let.getBody(), context);
-      case SubstInNode instance -> {
-        Context inner = context;
-        for (Subst each : instance.getSubsts()) {
-          inner = inner.cons(each.getOp(), argument(each.getExpr()));
-        }
-        yield with(instance.getBody(), inner);
-      }
+      case SubstInNode instance ->
+          with(instance.getBody(), context).substitute(instance.getSubsts());
       case OpApplNode _ when opcode() == ToolGlobals.OPCODE_nop -> operand(0);
       case OpApplNode call when meaning() instanceof OpDefNode definition ->
           with(
@@ -89,6 +94,15 @@ record Formula(Evaluator evaluator, ExprNode node, Context context) {
           with((ExprNode) argument.expr, argument.con);
       default -> null;
     };
+  }
+
+  /** This formula in an instance of its module. */
+  Formula substitute(Subst[] substitutions) {
+    Context inner = context;
+    for (Subst each : substitutions) {
+      inner = inner.cons(each.getOp(), argument(each.getExpr()));
+    }
+    return with(node, inner);
   }
 
   private Object meaning() {

@@ -30,7 +30,7 @@ final class Run {
   /** False if an assumption is false for these nodes, and after a violation. */
   private boolean isJudged;
 
-  private boolean hasChanged;
+  private boolean hasJudgedStep;
 
   /** By variable, and by position in `honest`. A row is copied before a step changes it. */
   private final Value[][] values;
@@ -96,7 +96,7 @@ final class Run {
             node, String.join(", ", variables));
       }
     }
-    return hasChanged;
+    return hasJudgedStep;
   }
 
   private Value[] convert(int node, JsonObject json) {
@@ -155,7 +155,6 @@ final class Run {
     if (changed.isEmpty()) {
       return;
     }
-    hasChanged = true;
     var change = new Change(report, changed, old, state);
     advance();
     if (!report.isRestart || steps != Steps.EXCEPT_RESTARTS) {
@@ -201,7 +200,8 @@ final class Run {
         lines.addAll(Explanation.of(formula, s0, s1, specification.sources));
         boolean isNext = kind == Check.Kind.STEP && checks == specification.checks.ofBehavior;
         if (isNext && change.report.isRestart) {
-          lines.add("If the specification has no restarts, pass --spec_steps=except_restarts.");
+          lines.add("If only volatile variables change, pass --spec_steps=except_restarts.");
+          lines.add("That flag also hides the loss of a variable that must be durable.");
         }
         lines.add(states(change));
         throw new Violation(check.property(), String.join("\n", lines));
@@ -215,6 +215,7 @@ final class Run {
         if (!formula.holds(s0, s1)) {
           return formula;
         }
+        hasJudgedStep = hasJudgedStep || change.report != null && !formula.isVacuous(s0, s1);
       }
       return null;
     } catch (RuntimeException | StackOverflowError e) {

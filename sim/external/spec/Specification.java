@@ -9,16 +9,15 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import tla2sany.semantic.ExprNode;
 import tla2sany.semantic.ModuleNode;
 import tla2sany.semantic.OpDeclNode;
 import tla2sany.semantic.OpDefNode;
 import tla2sany.semantic.SemanticNode;
 import tlc2.TLCGlobals;
-import tlc2.tool.TLCState;
 import tlc2.util.FP64;
 import tlc2.value.impl.IntValue;
 import tlc2.value.impl.SetEnumValue;
@@ -45,6 +44,10 @@ final class Specification {
   private final List<SemanticNode> namesOfNodes;
   private final List<SemanticNode> namesOfByzantine;
   private final InternedStrings strings;
+  private final List<Assumption> assumptions;
+
+  /** By the number of nodes and the honest ones. One about all pairs of quorums is slow. */
+  private final Map<List<?>, Boolean> assumptionsHold = new HashMap<>();
 
   Specification(Path module, Steps steps) {
     file = String.valueOf(module.getFileName());
@@ -71,7 +74,14 @@ final class Specification {
     namesOfByzantine = namesOf("Byzantine");
     evaluator.findDefinitions();
     checks = new Checks(configuration, evaluator, steps);
+    assumptions = Assumption.of(evaluator.getRootModule());
+    boolean hasUnreached = hasUnreachedAssumptions();
+    boolean hasParameters = assumptions.removeIf(Assumption::hasParameters);
     requireFixedAssumptions(configuration);
+    assignNodes(3, List.of(0, 1, 2)); // A trial, since `not_checked` is due before the first run.
+    if (assumptions.removeIf(this::isBeyondTlc) || hasParameters || hasUnreached) {
+      checks.addNotChecked("Assumptions");
+    }
     strings = new InternedStrings();
   }
 
@@ -83,28 +93,18 @@ final class Specification {
     return checks.notChecked;
   }
 
-  /** Forgets the previous run. Returns whether the module's assumptions hold for this one. */
+  /** Forgets the previous run. Returns whether the assumptions hold for this one. */
   boolean beginRun(int nodes, List<Integer> honest) {
     strings.forgetNewOnes();
-    evaluator.beginRun();
-    assign(namesOfNodes, IntStream.range(0, nodes));
-    assign(namesOfByzantine, IntStream.range(0, nodes).filter(node -> !honest.contains(node)));
-    for (ExprNode assumption : assumptions()) {
-      try {
-        if (!new Formula(evaluator, assumption).holds(TLCState.Empty, TLCState.Empty)) {
-          return false;
-        }
-      } catch (RuntimeException | StackOverflowError e) {
-        throw new UserError("%s", describe(e, "ASSUME", assumption));
-      }
-    }
-    return true;
+    assignNodes(nodes, honest);
+    return assumptionsHold.computeIfAbsent(
+        List.of(nodes, honest), _ -> assumptions.stream().allMatch(this::holds));
   }
 
   /** The message for an exception of TLC during the evaluation of a formula. */
   String describe(Throwable thrown, String property, SemanticNode formula) {
     SemanticNode culprit = evaluator.failedAt() == null ? formula : evaluator.failedAt();
-    return TlcErrors.ofEvaluation(thrown, property, culprit.getLocation(), sources);
+    return TlcErrors.ofEvaluation(thrown, property, culprit, evaluator, sources);
   }
 
   private Evaluator load(String name, Configuration configuration) {
@@ -155,32 +155,62 @@ final class Specification {
     return names;
   }
 
+  private void assignNodes(int nodes, List<Integer> honest) {
+    evaluator.beginRun();
+    assign(namesOfNodes, IntStream.range(0, nodes));
+    assign(namesOfByzantine, IntStream.range(0, nodes).filter(node -> !honest.contains(node)));
+  }
+
   private void assign(List<SemanticNode> names, IntStream nodes) {
     var set = new SetEnumValue(nodes.mapToObj(IntValue::gen).toArray(Value[]::new), true);
     names.forEach(name -> evaluator.assign(name, set));
   }
 
-  private List<ExprNode> assumptions() {
-    ExprNode[] all = evaluator.getAssumptions();
-    boolean[] isAxiom = evaluator.getAssumptionIsAxiom();
-    return IntStream.range(0, all.length).filter(i -> !isAxiom[i]).mapToObj(i -> all[i]).toList();
+  private boolean holds(Assumption assumption) {
+    try {
+      return assumption.holds(evaluator);
+    } catch (RuntimeException | StackOverflowError e) {
+      if (assumption.instances().isEmpty()) {
+        throw new UserError("%s", describe(e, "ASSUME", assumption.node()));
+      }
+      return false; // It had a value in the trial, so it is not listed as not checked.
+    }
+  }
+
+  /** TLC itself ignores the assumptions of instances, so a published one may have no value. */
+  private boolean isBeyondTlc(Assumption assumption) {
+    try {
+      assumption.holds(evaluator);
+      return false;
+    } catch (RuntimeException | StackOverflowError _) {
+      return !assumption.instances().isEmpty();
+    }
+  }
+
+  /** Whether a module with assumptions is instantiated only in a LET or a proof. */
+  private boolean hasUnreachedAssumptions() {
+    List<?> reached = assumptions.stream().map(Assumption::node).toList();
+    return evaluator.instantiated().stream()
+        .flatMap(module -> Assumption.of(module).stream())
+        .anyMatch(each -> !reached.contains(each.node()));
   }
 
   /** An assumption that is false whatever the nodes are would make every run a skipped one. */
   private void requireFixedAssumptions(Configuration configuration) {
-    for (ExprNode assumption : assumptions()) {
+    for (Assumption assumption : assumptions) {
       try {
-        if (new Formula(evaluator, assumption).holds(TLCState.Empty, TLCState.Empty)) {
+        if (assumption.holds(evaluator)) {
           continue;
         }
       } catch (RuntimeException | StackOverflowError _) {
         continue; // It needs the nodes, or the first run reports the error.
       }
       throw new UserError(
-          "%s: the assumption `%s` is false; change the constants in %s",
-          sources.place(assumption.getLocation()),
-          sources.quote(assumption.getLocation()),
-          configuration.path);
+          "%s: the assumption `%s` is false; change the constants in %s%s",
+          sources.place(assumption.node().getLocation()),
+          sources.quote(assumption.node().getLocation()),
+          configuration.path,
+          assumption.instances().isEmpty() ? "" : ", or after WITH");
     }
   }
 }

@@ -2,6 +2,7 @@ package distdb.spec;
 
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tla2sany.semantic.SemanticNode;
 import tla2sany.st.Location;
 import tlc2.output.EC;
 import util.Assert;
@@ -10,6 +11,10 @@ import util.Assert;
 final class TlcErrors {
   private static final String LOCATION =
       "line (\\d+), col \\d+ to line \\d+, col \\d+ of module (\\w+)";
+  private static final String PROOF_MODULES = "TLAPS|\\w+Theorems|(Naturals|WellFounded)Induction";
+  private static final String COMMUNITY_MODULES =
+      "(Sequences|FiniteSets|Bags)Ext|Functions|Folds|Relation|(Undirected)?Graphs|Bitwise"
+          + "|Combinatorics|DyadicRationals";
 
   private TlcErrors() {}
 
@@ -49,9 +54,14 @@ final class TlcErrors {
 
   private static UserError ofParser(String log, Sources sources) {
     if (find("Cannot locate (\\w+)\\.tla", log) instanceof Matcher m) {
+      String name = m.group(1);
+      String origin =
+          name.matches(PROOF_MODULES) ? "comes with the TLA+ Proof System"
+          : name.matches(COMMUNITY_MODULES) ? "comes with the TLA+ Community Modules"
+          : "is not a standard module";
       return new UserError(
-          "cannot find the module %s, which is not a standard module; put it in %s",
-          m.group(1), sources.pathOf(m.group(1)));
+          "cannot find the module %s, which %s; copy it beside the specification, as %s",
+          name, origin, sources.pathOf(name));
     }
     if (find("File name '(\\w+)' does not match the name '(\\w+)'", log) instanceof Matcher m) {
       return new UserError(
@@ -87,7 +97,9 @@ final class TlcErrors {
     return new UserError("TLC cannot load the specification: %s; correct it", oneLine(rest));
   }
 
-  static String ofEvaluation(Throwable thrown, String property, Location at, Sources sources) {
+  static String ofEvaluation(
+      Throwable thrown, String property, SemanticNode node, Evaluator evaluator, Sources sources) {
+    Location at = node.getLocation();
     String cause = oneLine(String.valueOf(thrown.getMessage()).replaceAll(LOCATION, ""));
     String remedy = "correct the specification, or the types of the values in `state`";
     if (thrown instanceof StackOverflowError) {
@@ -96,8 +108,8 @@ final class TlcErrors {
     } else if (find("(\\w+)Value (?:cannot be cast )?to [^;]*?(\\w+)Value", cause)
         instanceof Matcher m) {
       cause = "expected " + kind(m.group(2)) + ", but got " + kind(m.group(1));
-    } else if (find("non-enumerable|not enumerable|unbounded", cause) != null) {
-      remedy = "replace the set or definition by a finite one, with CONSTANT in the .cfg file";
+    } else if (find("(non-?|not |n.t |not be )enumera|unbounded", cause) != null) {
+      remedy = Replacement.advise(node, evaluator);
     } else if (cause.contains("not in the domain")) {
       remedy = "test the argument first, and note that a variable's domain is the honest nodes";
     }

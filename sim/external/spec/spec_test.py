@@ -119,7 +119,7 @@ class Examples(SpecTest):
 
     def test_bracha_refines_its_specification(self):
         told = self.fuzz(0, flag(EXAMPLES / "bracha.py"), 6, "--tamper", spec=self.BRACHA)
-        self.assertIn("not checked: none", told)
+        self.assertIn("not checked: Spec.Assumptions\n", told)  # Its instance has parameters.
 
     def test_a_small_quorum_takes_a_forbidden_step(self):
         lanes = self.shrink(flag(EXAMPLES / "bracha.py", "small_quorum"), self.BRACHA, 3,
@@ -166,7 +166,10 @@ Fits == DOMAIN count = Honest /\ \A p \in Honest : count[p] \in {0, Size}
         self.write(COUNTER, BEHAVIOR)
         forgetful = counter('{"count": 0}', '{"count": calls}', "loss", "restart")
         self.assertIn("restarts and changes count", self.fuzz(1, forgetful, 10))
-        self.fuzz(0, forgetful, 10, "--spec_steps=except_restarts")
+        told = self.fuzz(0, forgetful, 10, "--spec_steps=except_restarts")
+        self.assertIn("not checked: Spec.Restarts", told)
+        reason = self.judge(run(*counts((0, 0), (1, 0), (0, 1), 0, (0, 0))))[1]["reason"]
+        self.assertRegex(reason, "only volatile variables.*except_restarts.*\n.*hides.*durable")
 
     def test_a_campaign_without_steps_does_not_pass(self):
         self.write(COUNTER, BEHAVIOR)
@@ -226,6 +229,48 @@ The state before (-) and after (+):
             run(*moves, (1, {"count": 0}), nodes=3), run(*moves, 1, correct=[0]),
             run(*counts((0, 0), (1, 0), (1, 0))), run(*moves, (1, {"count": 0})))[1:],
             [{"skipped": True}] * 3 + [{}])
+
+    def test_a_run_without_a_judged_step_is_skipped(self):
+        self.write(COUNTER + "Spec == Init /\\ [][Next]_(count[0])\nTrivial == TRUE\n"
+                   "Never == [][FALSE]_<<>>")
+        start = (0, 0), (1, 0)
+        runs = [counts(*start, *rest) for rest in ([0, (0, 5)], [(1, 1)], [(0, 1), (1, 5)])]
+        for checks, skipped in (("INVARIANT Trivial PROPERTY Never", 2), ("INVARIANT Natural", 0)):
+            (self.folder / "M.cfg").write_text("SPECIFICATION Spec " + checks)
+            self.assertEqual(
+                self.judge(*(run(*each) for each in runs), steps="except_restarts")[1:],
+                [{"skipped": True}] * skipped + [{}] * (3 - skipped))
+
+    def test_the_assumptions_of_instances(self):
+        self.write("EXTENDS Naturals\nCONSTANT K\nASSUME K < 4\nTwice == 2 * K", name="Inner")
+        self.write("EXTENDS Naturals\nCONSTANT N\nI == INSTANCE Inner WITH K <- N + 1", name="Mid")
+        self.write("EXTENDS Mid", name="Outer")
+        moves = counts((0, 0), (1, 0), (0, 1))
+        for instance, not_checked, of_three in (
+                ("INSTANCE Outer WITH N <- Cardinality(Nodes)", [], {"skipped": True}),
+                ("INSTANCE Outer WITH N <- CHOOSE n \\in Nat : TRUE", ["Assumptions"], {}),
+                ("O(n) == INSTANCE Outer WITH N <- n", ["Assumptions"], {}),
+                ("L == LET O == INSTANCE Outer WITH N <- 9 IN 1", ["Assumptions"], {})):
+            with self.subTest(instance):
+                self.write(COUNTER + instance, "NEXT Next")
+                hello, *verdicts = self.judge(run(*moves), run(*moves, nodes=3), run(*moves))
+                self.assertEqual(hello["not_checked"], ["Init", *not_checked])
+                self.assertEqual(verdicts, [{}, of_three, {}])
+        self.write(COUNTER + "INSTANCE Outer WITH N <- 3")
+        self.assertIn("Inner.tla:4: the assumption `K < 4` is false", self.judge()[0]["error"])
+
+    def test_the_closest_witness_of_a_guard(self):
+        self.write(COUNTER + r"""Move(p) ==
+  /\ \E Q \in {{0, 1}, {0, 2}} : LET Seen == {count[q] : q \in Q} IN
+       /\ \A q \in Q : count[q] > 0
+       /\ \E seen \in Seen : seen = 5
+  /\ count' = [count EXCEPT ![p] = 9]
+Moves == \E p \in Honest : Move(p)
+""", "NEXT Moves")
+        verdict = self.judge(
+            run(*counts((0, 1), (1, 0), (2, 2), (1, 9)), nodes=3, honest=[0, 1, 2]))[1]
+        self.assertIn("Closest action: Move\nWith: p = 1, Q = {0, 2}\n"
+                      "False at M.tla:12: \\E seen \\in Seen : seen = 5\n", verdict["reason"])
 
     def test_nothing_carries_over_from_earlier_runs(self):
         self.write(r"""EXTENDS Naturals, FiniteSets
@@ -340,7 +385,9 @@ class Mistakes(SpecTest):
         for definition, message in (
                 ("Bad == (1 + \nWorse == 2", r"M.tla:\d+: syntax error"),
                 ("Bad == cuont", "M.tla:9: unknown name cuont; define it"),
-                ("INSTANCE Gone", "cannot find the module Gone.*put it in Gone.tla"),
+                ("INSTANCE Gone", "cannot find the module Gone.*as Gone.tla"),
+                ("INSTANCE FiniteSetTheorems", r"with the TLA\+ Proof System; copy it beside"),
+                ("INSTANCE SequencesExt", r"with the TLA\+ Community Modules; copy it beside"),
                 ("CONSTANT Limit", "M.cfg gives the constant Limit no value; add"),
                 ("ASSUME 1 > 2", "M.tla:9: the assumption `1 > 2` is false")):
             with self.subTest(definition):
@@ -387,6 +434,26 @@ Odd == CASE count[0] = 1 -> count[7] = 0 [] count[0] = 2 -> \E i \in Nat : i = 1
         for message, answer in zip(messages.values(), answers, strict=True):
             self.assertRegex(answer["error"], message)
             self.assertNotRegex(answer["error"], r"java|tlc2")
+
+    def test_the_suggested_replacements_work(self):
+        self.write(r"""EXTENDS Naturals
+VARIABLE x
+Ballot == Nat
+Message == [ballot : Ballot]
+None == CHOOSE v : v \notin {1}
+Safe == /\ x # None
+        /\ \E m \in Message : m.ballot = x
+        /\ \E i \in Nat : i = x
+""", name="Paxos")
+        self.write(COUNTER + "MyBallot == 0..3\nMyNat == 0..3\nINSTANCE Paxos WITH x <- count[0]")
+        configuration = "INVARIANT Safe"
+        for line in ("None = [Paxos] null", "Ballot <- [Paxos] MyBallot", "Nat <- MyNat", None):
+            (self.folder / "M.cfg").write_text(configuration)
+            verdict = self.judge(run(*counts((0, 0), (1, 0), (0, 1))))[1]
+            if line:
+                self.assertIn(f"`CONSTANT {line}`", verdict["error"])
+                configuration += f" CONSTANT {line}"
+        self.assertEqual(verdict, {})
 
     def test_no_java(self):
         self.write(COUNTER, BEHAVIOR)
