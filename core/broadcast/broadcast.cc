@@ -150,8 +150,7 @@ void Broadcast::HandleSend(NodeId from, const Message& message,
   }
   // Also if another peer's copy came first: that peer may have no more.
   const Sync& sync = syncs_[from.value()][id.origin.value()];
-  // While this node works through one source's payloads, those of the others wait in its queues.
-  if (id.seq <= sync.end) std::ranges::fill(heard_at_, now_);
+  if (id.seq <= sync.end) heard_at_[from.value()] = now_;
   if (sync.overtaken && stream.received >= sync.pulled &&
       stream.received < sync.end) {
     Pull(from, id.origin, effects);
@@ -204,6 +203,7 @@ Time Broadcast::SourceEndsAt(NodeId origin) const {
   if (!peers_[source].up ||
       syncs_[source][origin.value()].end <= streams_[origin.value()].received)
     return now_;
+  // Its payloads of other streams count too, since they share the channel.
   return std::max(now_, heard_at_[source] + config_.resend_interval_max);
 }
 
@@ -223,7 +223,9 @@ void Broadcast::ResumePulls(Effects& effects) {
     const uint32_t last = sources_[origin.value()].value();
     for (uint32_t i = 1; i < nodes; ++i) {
       const uint32_t peer = (last + i) % nodes;
-      if (peers_[peer].up && syncs_[peer][origin.value()].waits)
+      // One whose offer the last source has covered would send the later writes again.
+      const Sync& sync = syncs_[peer][origin.value()];
+      if (peers_[peer].up && sync.waits && sync.end > StreamOf(origin).received)
         Pull(NodeId(peer), origin, effects);
     }
   }

@@ -229,7 +229,7 @@ class Broadcast final : public Replicator {
   std::vector<std::vector<Sync>> syncs_;  // By node and origin.
   std::vector<NodeId> sources_;           // By origin.
   std::vector<Time>
-      heard_at_;  // By node: the last payload of any source, or when it became one.
+      heard_at_;  // By node: its last payload as a source, or when it became one.
   NodeSet waiting_streams_;  // Those of which some Sync waits.
   Seq next_own_{1};
   Journal journal_;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "core/snapshot/snapshot.h"
@@ -182,42 +181,26 @@ TEST(BroadcastTest, ANodeCatchesUpSoonWhicheverPeersHaveDroppedThePayloads) {
   }
 }
 
-TEST(BroadcastTest, ANodeThatIsBusyWithOneSourceKeepsTheOthers) {
-  Cluster cluster(3, InBroadcastMode);
-  cluster.Settle();
-  cluster.Crash(0);
-  for (int i = 0; i < 20; ++i) {
-    cluster.Put(1 + i % 2, "k" + std::to_string(i), "v");
+TEST(BroadcastTest, ANodeAsksNoPeerWhoseOfferAnotherHasCovered) {
+  constexpr int kWrites = 10;
+  for (const int nodes : {3, 7}) {
+    Cluster cluster(nodes, InBroadcastMode);
     cluster.Settle();
+    cluster.Crash(0);
+    for (int i = 0; i < kWrites; ++i) {
+      cluster.Put(1, "k" + std::to_string(i), "v");
+      cluster.Settle();
+    }
+    cluster.DropWhere([&](const InFlight& sent) {
+      if (sent.message.kind == MessageKind::kPull) {
+        EXPECT_LE(sent.message.instance.seq, Seq(kWrites)) << sent.to;
+      }
+      return sent.message.kind == MessageKind::kCompare;
+    });
+    cluster.Restart(0);
+    cluster.Run(60 * kSecond);
+    EXPECT_EQ(std::ssize(cluster.replica(0).store().entries()), kWrites);
   }
-  // Each origin becomes the source of its own stream, and the other peer offers it later.
-  std::vector<Receive> offers, payloads;
-  int pulls_of_node_2 = 0;
-  cluster.DropWhere([&](const InFlight& sent) {
-    const Receive receive{NodeId(sent.from), sent.message};
-    const MessageKind kind = sent.message.kind;
-    const NodeId origin = sent.message.instance.origin;
-    if (kind == MessageKind::kPull && origin == NodeId(2)) ++pulls_of_node_2;
-    if (kind == MessageKind::kSend && origin == NodeId(1))
-      payloads.push_back(receive);
-    const bool is_offer = kind == MessageKind::kWatermark && sent.to == 0 &&
-                          origin != receive.from;
-    if (is_offer) offers.push_back(receive);
-    return is_offer || kind == MessageKind::kSend ||
-           kind == MessageKind::kCompare;
-  });
-  cluster.Restart(0);
-  cluster.Settle();
-  for (const Receive& offer : std::exchange(offers, {})) cluster.Step(0, offer);
-  const Duration patience = cluster.replica(0).config().resend_interval_max;
-  ASSERT_EQ(payloads.size(), 10u);
-  for (const Receive& payload : std::exchange(payloads, {})) {
-    cluster.Step(0, payload);
-    cluster.Run(patience / 2);
-  }
-  EXPECT_EQ(pulls_of_node_2, 1);
-  cluster.Run(patience);
-  EXPECT_GT(pulls_of_node_2, 1);
 }
 
 TEST(BroadcastTest, ABacklogInOneStreamHoldsUpNoOther) {
