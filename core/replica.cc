@@ -633,7 +633,9 @@ void Replica::KeepTime() {
         time_.FollowVoters(voters, faults, voters.Contains(config_.self)));
   }
   replicator_->NoteClocks(time_.clocks().LatestBut(faults));
-  replicator_->NoteTime(time_.FollowProtocol1(faults));
+  // The own clock counts among the clocks, also while this node does not vote.
+  replicator_->NoteTime(
+      time_.FollowProtocol1(mode_.Liars(voters.With(config_.self).size())));
 }
 
 absl::Status Replica::CheckKnowsTime() const {
