@@ -223,7 +223,8 @@ std::string Results::Missing(bool needs_all_shards) const {
   const auto is_zero = [](const auto& count) { return count.second == 0; };
   if (const auto states = outputs.find(kCheckedStates);
       states != outputs.end() && is_zero(*states))
-    return "the checker has judged no run; let the nodes report their `state`";
+    return "the checker has judged no run; let the nodes report each change of "
+           "their `state`, and check that the specification's assumptions hold";
   if (!outputs.empty() && std::ranges::all_of(outputs, is_zero))
     return "no node has decided anything or answered a call";
   std::vector<uint64_t> absent;

@@ -53,7 +53,7 @@ def main() -> None:
             node, count = event["node"], event["state"]["count"]
             assert node in honest
             out = answer_state()
-            limit = 2 if KIND == "small" else sys.maxsize
+            limit = {"small": 2, "by_one": counts.get(node, 0) + 1}.get(KIND, sys.maxsize)
             if not counts.get(node, 0) <= count <= limit:
                 out = {"violated": "Grows", "reason": f"p{node} has a wrong count: {count}"}
             counts[node] = count

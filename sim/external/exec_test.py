@@ -175,7 +175,8 @@ class Declarations(ExecTest):
 
 class Checkers(ExecTest):
     def test_a_state_waits_for_its_records(self):
-        told = self.fuzz(0, flag(NODE, "report"), 30, check("grows"))
+        # A crash may keep records that were not synced. Their states must not be skipped.
+        told = self.fuzz(0, flag(NODE, "report"), 60, check("by_one"))
         self.assertRegex(told, r"checked states: [1-9]")
         self.assertIn("not checked: Check.Later\n", told)
 

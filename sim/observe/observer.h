@@ -136,7 +136,7 @@ class Observer {
   virtual void OnDecision(Time at, NodeId node, absl::string_view slot,
                           absl::string_view value);
   // After the step in which a Decider has reported this part of its state, a JSON object. It comes
-  // before the step's decisions.
+  // before the step's decisions, or before the crash that has kept its records.
   virtual void OnNodeState(Time at, NodeId node, absl::string_view state);
   // After all else: the replicas are as the run has left them.
   virtual void OnEnd();

@@ -179,7 +179,6 @@ void Verdict::Report(Violation violation) {
     if (!known_.has_value() || has_halted_) known_ = std::move(violation);
     return;
   }
-  if (only_.has_value() && violation.property != *only_) return;
   if (!violation_.has_value()) violation_ = std::move(violation);
 }
 

@@ -174,10 +174,6 @@ struct Violation {
 
 class Verdict {
  public:
-  Verdict() = default;
-  // Hears of no other property.
-  explicit Verdict(std::optional<Property> only) : only_(only) {}
-
   // Only the first violation of a run is kept.
   void Report(Violation violation);
   const std::optional<Violation>& violation() const { return violation_; }
@@ -186,10 +182,7 @@ class Verdict {
   // A rule of the protocol is broken, and has done no harm yet. The run goes on, since the
   // harm tells a reader more. If none comes, Finish reports this.
   void Defer(Violation violation) {
-    if (!deferred_.has_value() &&
-        only_.value_or(violation.property) == violation.property) {
-      deferred_ = std::move(violation);
-    }
+    if (!deferred_.has_value()) deferred_ = std::move(violation);
   }
   void Finish() {
     if (!violation_.has_value()) violation_ = std::move(deferred_);
@@ -209,7 +202,6 @@ class Verdict {
   bool gave_up() const { return gave_up_; }
 
  private:
-  std::optional<Property> only_;
   std::optional<Violation> violation_;
   std::vector<Property> tolerated_;
   std::optional<Violation> known_;

@@ -17,7 +17,7 @@ TEST(VerdictTest, AKnownLimitHidesNoOtherViolation) {
 
 TEST(VerdictTest, AnObstacleExcusesOnlyALackOfProgress) {
   for (const Property property : {Property::kLiveness, Property::kAgreement}) {
-    Verdict verdict(property);
+    Verdict verdict;
     verdict.Tolerate(Property::kInitialLogBound);
     verdict.SetObstacle(Violation{.property = Property::kInitialLogBound});
     verdict.Report({.property = property});

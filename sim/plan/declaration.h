@@ -13,8 +13,10 @@
 #define DISTDB_SIM_PLAN_DECLARATION_H_
 
 #include <bitset>
+#include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/types/span.h"
 #include "core/config.h"
@@ -72,6 +74,10 @@ class Decider {
   // All states that it has reported, in order. Each is a JSON object, whose keys replace earlier
   // ones of the same name.
   virtual absl::Span<const std::string> states() const { return {}; }
+  // At a crash that leaves so many records on its disk: the states that have waited only for those.
+  virtual std::vector<std::string> StatesOnDisk(size_t /*records*/) const {
+    return {};
+  }
 
  protected:
   ~Decider() = default;

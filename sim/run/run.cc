@@ -24,12 +24,11 @@ class ReplicasOf final : public Replicas {
 };
 
 RunResult RunWorld(const Plan& plan, Chooser* chooser,
-                   absl::Span<Observer* const> observers,
-                   std::optional<Property> only = std::nullopt) {
+                   absl::Span<Observer* const> observers) {
   const Declaration* const declared = DeclarationOf(plan.config.mode);
   if (declared != nullptr && declared->begin_run != nullptr)
     declared->begin_run({plan.node_seed, plan.liars});
-  Verdict verdict(only);
+  Verdict verdict;
   World world(plan, chooser, &verdict);
   RunHash hash;
   world.AddObserver(&hash);
@@ -91,14 +90,6 @@ Plan PlanOfSeed(uint64_t seed, const RunOptions& options) {
 RunResult RunSeed(uint64_t seed, const RunOptions& options,
                   absl::Span<Observer* const> observers) {
   return RunDriver(DriverOfSeed(seed, options).get(), options, observers);
-}
-
-RunResult RunSeedFor(Property property, uint64_t seed,
-                     const RunOptions& options) {
-  const std::unique_ptr<Driver> driver = DriverOfSeed(seed, options);
-  Chooser chooser(driver.get());
-  const Plan plan = DrawPlan(chooser, options);
-  return RunWorld(plan, &chooser, {}, property);
 }
 
 }  // namespace distdb::sim

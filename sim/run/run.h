@@ -61,10 +61,6 @@ RunResult RunDriver(Driver* driver, const RunOptions& options,
                     absl::Span<Observer* const> observers = {},
                     Tape* record = nullptr);
 
-// Whether `property` breaks in this run, whatever else may break before it.
-RunResult RunSeedFor(Property property, uint64_t seed,
-                     const RunOptions& options);
-
 }  // namespace distdb::sim
 
 #endif  // DISTDB_SIM_RUN_RUN_H_

@@ -216,6 +216,13 @@ void Nodes::Apply(const Crash& crash) {
   const Token lost_from =
       disk_faults_.EndProcess(crash, host.crashes, host.disk);
   ++host.crashes;
+  if (host.decider != nullptr) {
+    for (const std::string& state :
+         host.decider->StatesOnDisk(host.disk.records().size())) {
+      for (Observer* observer : run_.audience.all())
+        observer->OnNodeState(run_.now(), node, state);
+    }
+  }
   host.replica.reset();
   host.held.Clear([this](const HeldMessage& held) {
     traffic_.messages().Drop(held.message);
