@@ -187,8 +187,8 @@ class Cell:
                 measure = self.offer_light_load if phase in LIGHT else self.measure
                 result = measure(phase, cluster, load)
             print(json.dumps(dataclasses.asdict(result)), flush=True)
-            self.say('; '.join(f'{name} {value}' for name, value in columns(result).items())
-                     + f'; machine {result.machine_busy:.0%} busy')
+            busy = '' if phase in LIGHT else f'; machine {result.machine_busy:.0%} busy'
+            self.say('; '.join(f'{name} {value}' for name, value in columns(result).items()) + busy)
 
 
 def run_cells(args: argparse.Namespace, results: Path) -> bool:
