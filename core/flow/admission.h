@@ -78,6 +78,7 @@ class Admission {
     return ordinary_.queue.size() + urgent_.queue.size();
   }
   size_t window_bytes() const { return window_.bytes(); }
+  bool KeepsQueue(Time now) const { return window_.KeepsQueue(now); }
   uint64_t refusals() const { return refusals_; }
 
  private:

@@ -294,6 +294,27 @@ TEST_F(AdmissionTest, AnUnknownBaselineDoesNotFollowTheQueue) {
   EXPECT_LT(longest_in_flight_, 5 * kTarget);
 }
 
+TEST_F(AdmissionTest, PingsShowALongerRouteButNotTheWindowsOwnQueue) {
+  Baseline baseline({.self = NodeId(0), .mode = Mode::kRaft});
+  const auto run = [&](int seconds, auto round_trip) {
+    for (int i = 0; i < seconds; ++i) {
+      baseline.NoteRoundTrip(NodeId(1), round_trip(),
+                             nodes_[0].KeepsQueue(now_));
+      baseline.NoteSyncTime(NodeId(1), kMicrosecond);
+      range_ = baseline.Latency(NodeSet::FirstN(2), std::nullopt, 0);
+      longest_in_flight_ = 0;
+      Run(kSecond);
+    }
+  };
+  OfferAtEachNode(500);
+  run(60, [&] { return longest_in_flight_ / 2; });
+  EXPECT_LT(longest_in_flight_, 2 * kTarget);
+
+  delay_ = 400 * kMillisecond;
+  run(15, [&] { return delay_ / 2; });
+  EXPECT_GE(range_->least, delay_);
+}
+
 TEST_F(AdmissionTest, AWriteThatWouldMissItsDeadlineIsRefusedAtOnce) {
   clients_ = {{.per_second = 1000}};
   Run(3 * kSecond);

@@ -17,9 +17,10 @@ constexpr Duration kTimeMax = 3'600 * kSecond;
 
 }  // namespace
 
-void Baseline::NoteRoundTrip(NodeId peer, Duration time) {
+void Baseline::NoteRoundTrip(NodeId peer, Duration time, bool may_be_queued) {
   time = std::clamp<Duration>(time, 0, kTimeMax);
   Peer& known = peers_[peer];
+  if (may_be_queued && known.pings > 0) time = std::min(time, known.round_trip);
   if (known.pings == 0) known.round_trips.fill(time);
   known.round_trips[known.pings++ % kRoundTripsKept] = time;
   known.round_trip = std::ranges::min(known.round_trips);

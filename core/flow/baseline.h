@@ -1,5 +1,5 @@
-// Baseline: how long a small write takes in the idle cluster, from measurements that no queue of
-// writes changes: the shortest recent round trip to each voter, and the sync time that it reports.
+// Baseline: how long a small write takes in the idle cluster, from the shortest recent round trip
+// to each voter, and the sync time that it reports.
 //
 // These give each voter a latency, but do not show which voters really answer. So the result is a
 // range, from the fastest quorum to the slowest voter, within which congestion_window.h times the
@@ -36,7 +36,9 @@ class Baseline {
   explicit Baseline(const Config& config)
       : self_(config.self), mode_(config.mode) {}
 
-  void NoteRoundTrip(NodeId peer, Duration time);
+  // A ping that `may_be_queued` behind writes can only show a shorter route. Otherwise the window
+  // would follow its own queue. See CongestionWindow::KeepsQueue.
+  void NoteRoundTrip(NodeId peer, Duration time, bool may_be_queued = false);
   // See SyncTime; 0 if the peer reports none. It counts once the peer has a round trip.
   void NoteSyncTime(NodeId peer, Duration time);
   void NoteDown(NodeId peer) { peers_.erase(peer); }

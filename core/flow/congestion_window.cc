@@ -102,7 +102,11 @@ void CongestionWindow::NoteRound(const Round& round, Time now) {
     const size_t scaled = Scaled(round, allowed_, /*factor_max=*/2);
     // The constant makes the windows of competing nodes converge.
     wanted = std::max(wanted, std::max(scaled, one_more) + kBytesMin / 2);
-    if (!round.is_limited) NoteSilence(now);
+    if (round.is_limited) {
+      keeps_queue_until_ = now + kUnusedLatencies * allowed_;
+    } else {
+      NoteSilence(now);
+    }
     if (!round.is_limited && wanted <= bytes_) return;
     wanted = std::max(wanted, bytes_);
   }

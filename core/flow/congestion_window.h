@@ -36,6 +36,8 @@ class CongestionWindow {
 
   size_t bytes() const { return bytes_; }
   Duration allowed_latency() const { return allowed_; }
+  // Whether a full window has lately been on time. It then grows until the links have a queue.
+  bool KeepsQueue(Time now) const { return now < keeps_queue_until_; }
 
   void SetCluster(const LatencyRange& range, int members);
   // No write is in flight.
@@ -59,6 +61,7 @@ class CongestionWindow {
   Duration allowed_ = target_;
   size_t bytes_ = kBytesMin;
   Time expires_at_;  // Unless a round needs the window before.
+  Time keeps_queue_until_;
 };
 
 }  // namespace distdb::flow

@@ -567,7 +567,8 @@ void Node::OnMessage(NodeId from, Message message) {
 
 void Node::OnRoundTrip(NodeId peer, Duration time) {
   stats_.round_trips[peer].Add(time);
-  backend_.baseline().NoteRoundTrip(peer, time);
+  backend_.baseline().NoteRoundTrip(
+      peer, time, backend_.admission().KeepsQueue(loop_->now()));
   HandleFrom(peer, RoundTrip{peer, time});
 }
 
