@@ -7,6 +7,9 @@ for nodes in 1 2 4 5 7; do
   echo "== $nodes nodes"
   "$sim" fuzz --mode=ordered --nodes=$nodes --liars=f --seeds=300
 done
+echo "== no false alarm: a void vote stays void although its node holds that log again"
+"$sim" replay --seed=68201765 --mode=ordered --etcd >/dev/null
+
 echo "== no false alarm: a vote counts although its node cuts that log in the same step"
 "$sim" replay --mode=ordered --seed=32175 --corners=false | tail -1
 echo "== no false alarm: two faces that outbid each other's sessions do not use up the events"

@@ -310,11 +310,20 @@ void OrderedInvariants::CheckStatement(const Step& step, View view,
                absl::StrCat("enters view ", view,
                             " with an invalid view-change message"));
   }
-  // A vote is void where another log is decided, and what is decided needs no lock.
+  // A vote is void where another log is decided, and what is decided needs no lock. A node that has
+  // forgotten that decision in a crash may hold the losing log again.
+  const ordered::Chain& chain = step.engine.chain();
   const auto is_left_out = [&](const Vote& vote, Index told) {
-    return std::pair(witness->view, told) <
-               std::pair(vote.view, vote.place.index) &&
-           step.engine.chain().Has(vote.place);
+    if (std::pair(witness->view, told) >=
+            std::pair(vote.view, vote.place.index) ||
+        !chain.Has(vote.place))
+      return false;
+    for (Index index = chain.base(); index <= vote.place.index; ++index) {
+      const auto chosen = chosen_.find(index);
+      if (chosen != chosen_.end() && !chain.Has({index, chosen->second.digest}))
+        return false;
+    }
+    return true;
   };
   if (is_left_out(node.accepted, witness->last()) ||
       is_left_out(node.locked,
