@@ -36,6 +36,7 @@ constexpr uint64_t kSeedsMax = uint64_t{1} << 48;
 constexpr Takers kOneRun = {"replay shrink"};
 constexpr Takers kReplay = {"replay"};
 constexpr Takers kExec = {"replay fuzz hashes shrink"};
+constexpr Takers kCheck = {"replay fuzz hashes shrink", "CHECK"};
 constexpr Takers kSeries = {"fuzz hashes mutants"};
 constexpr Takers kFuzz = {"fuzz"};
 constexpr Takers kResults = {"fuzz merge"};
@@ -69,17 +70,17 @@ constexpr FlagRow<Flags> kFlags[] = {
      "installed as /usr/share/doc/distdb/examples/exec.md)",
      &ParseExec, kExec},
     {"spec", "FILE.tla",
-     "with --exec: check the nodes' states against this TLA+ module\n"
-     "and the .cfg beside it (sim/external/CHECKERS.md, installed as\n"
-     "/usr/share/doc/distdb/examples/CHECKERS.md)",
-     &ParseSpec, kExec},
-    {"spec_steps", "all|except_restarts|off",
-     "which steps must satisfy the specification's Next", &ParseSpec, kExec},
+     "check them against this TLA+ module and the .cfg beside it\n"
+     "(sim/external/CHECKERS.md, installed in\n"
+     "/usr/share/doc/distdb/examples)",
+     &ParseSpec, kCheck},
+    {"spec_steps", "WHICH",
+     "the steps that must satisfy Next: all, except_restarts or off",
+     &ParseSpec, kCheck},
     {"check", "COMMAND",
-     "with --exec: this shell command judges the nodes' states.\n"
-     "Without a value, for replay: run twice, and report the first\n"
-     "differing event",
-     &ParseCheck, kExec},
+     "pass them to this shell command. Without a value, for replay:\n"
+     "run twice, and report the first differing event",
+     &ParseCheck, kCheck},
     {"inputs", "DIR", "with --exec: write each node's input to a file there",
      &Fill<Path, &Flags::inputs>, kReplay},
     {"jobs", "J", "the number of parallel jobs; by default one per processor",

@@ -26,7 +26,8 @@ constexpr Form kForms[] = {
     {"replay", " SCENARIO.textproto [--check] [--trace=FILE] [VIEW]",
      "runs a scripted scenario and checks its expectations"},
     {"replay",
-     " --exec=COMMAND --seed=N|SCENARIO.textproto [--inputs=DIR] [VIEW]",
+     " --exec=COMMAND --seed=N|SCENARIO.textproto [--inputs=DIR] [CHECK] "
+     "[VIEW]",
      "runs a seed or a scenario of your own protocol"},
     {"replay", " --recording=FILE [VIEW]",
      "replays a node's recording (distdb serve --record=FILE) and\n"
@@ -37,16 +38,14 @@ constexpr Form kForms[] = {
      "[--report=FILE.html] [SHAPE]",
      "runs many seeds and reports the failures"},
     {"fuzz",
-     " --exec=COMMAND [--seeds=100] [--spec=FILE.tla|--check=COMMAND] "
-     "[--nodes=n]\n"
-     "         [--liars=N] [--tamper]",
+     " --exec=COMMAND [--seeds=100] [CHECK] [--nodes=n] [--liars=N] [--tamper]",
      "does so with your own protocol, in any language"},
     {"fuzz", " --guide=states|random --seeds=N [--traces=-]",
      "samples schedules of the `explore` model and counts the states\n"
      "reached"},
     {"merge", " FILE.json… [--json=FILE] [--junit=FILE] [--report=FILE.html]",
      "merges a campaign's shards and reports missing ones"},
-    {"hashes", " --seeds=N [--first_seed=K] [--exec=COMMAND] [SHAPE]",
+    {"hashes", " --seeds=N [--first_seed=K] [--exec=COMMAND [CHECK]] [SHAPE]",
      "prints `SEED HASH` for each run"},
     {"mutants", " [--mutant=NAME] [--seeds=N] [--first_seed=K] [SHAPE]",
      "enables each mutant in turn and searches for a violation"},
@@ -65,7 +64,8 @@ constexpr Form kForms[] = {
     {"shrink", " SCENARIO.textproto [--out=FILE.textproto] [--mutant=NAME]",
      "shrinks a failing scenario"},
     {"shrink",
-     " --exec=COMMAND --seed=N|SCENARIO.textproto [--out=FILE.textproto]",
+     " --exec=COMMAND --seed=N|SCENARIO.textproto [CHECK] "
+     "[--out=FILE.textproto]",
      "shrinks a failure of your own protocol"},
     {"help", "", "prints this help"},
     {"version", "", "prints the program's name and version"},
@@ -103,11 +103,13 @@ std::string Usage() {
                                                   form.command, form.arguments),
                                      form.what));
   }
-  absl::StrAppend(&text, "Where a command accepts them, the flags are:\n",
-                  HelpOf(""), "VIEW flags display one run:\n", HelpOf("VIEW"),
-                  "SHAPE flags constrain runs; the seed generates the rest, "
-                  "but never selects mode raft or ordered:\n",
-                  HelpOf("SHAPE"));
+  absl::StrAppend(
+      &text, "Where a command accepts them, the flags are:\n", HelpOf(""),
+      "CHECK flags judge the states that the nodes of --exec report:\n",
+      HelpOf("CHECK"), "VIEW flags display one run:\n", HelpOf("VIEW"),
+      "SHAPE flags constrain runs; the seed generates the rest, "
+      "but never selects mode raft or ordered:\n",
+      HelpOf("SHAPE"));
   return text;
 }
 
