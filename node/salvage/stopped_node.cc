@@ -20,6 +20,7 @@
 #include "node/config/config.h"
 #include "node/config/roster.h"
 #include "node/log/directory.h"
+#include "node/members/epoch_files.h"
 #include "node/members/members_file.h"
 #include "node/salvage/log_plan.h"
 #include "node/salvage/replay.h"
@@ -115,6 +116,11 @@ ReplayPlan PlanReplay(const Config& core, StoppedNode& node) {
 
 // The configuration file lists only the first members.
 bool HasPeers(const NodeConfig& config) {
+  const absl::StatusOr<epoch::DurableState> epochs =
+      ReadEpochState(config.data_dir(), config.cluster_id());
+  if (!epochs.ok() || epochs->next.has_value()) return true;
+  if (epochs->entered.has_value())
+    return epochs->entered->transition->next.voters.size() > 1;
   const absl::StatusOr<SavedRoster> last =
       ReadRoster(InDataDir(config, kLastMembers), config.cluster_id());
   if (!last.ok()) return true;
