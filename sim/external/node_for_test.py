@@ -284,6 +284,7 @@ class Mistake(Polite):
         "operation": {"operations": ["add"]},
         "taken": {"operations": [{"type": "propose"}]},
         "idle": {"workload": None},
+        "markup": {"claims": ["Agreement"]},
         "permanent": {"permanent_failures": "no"},
     }
     hello = hellos.get("".join(ARGUMENTS), {})
