@@ -93,14 +93,11 @@ TEST_P(HeldLinkTest, OneLinkKeepsItsOrderAcrossTwoLeaderChanges) {
     alone += 2 * watch.longest_other < *rule.arrives - rule.from_time;
     changed_twice += watch.leader_changes >= 2;
   }
-  EXPECT_NEAR(drawn, kSeeds / 32, kSeeds / 100);
+  EXPECT_NEAR(drawn, kSeeds / 32.0, kSeeds / 100.0);
   EXPECT_GE(4 * alone, 3 * drawn);
   if (GetParam() == Mode::kRaft || GetParam() == Mode::kOrdered) {
     EXPECT_GE(2 * changed_twice, drawn);
   }
-  RecordProperty("drawn", drawn);
-  RecordProperty("alone", alone);
-  RecordProperty("changed_twice", changed_twice);
 }
 
 INSTANTIATE_TEST_SUITE_P(Modes, HeldLinkTest,
