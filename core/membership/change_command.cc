@@ -20,6 +20,10 @@ bool IsTransient(const absl::Status& status) {
 
 }  // namespace
 
+bool IsRefusal(const absl::Status& answer) {
+  return !answer.ok() && !IsTransient(answer);
+}
+
 void ChangeCommand::Go(Step step) {
   step_ = step;
   is_polling_ = false;
@@ -187,7 +191,7 @@ void ChangeCommand::HandleResult(const absl::Status& status) {
     result_.Update(status);
     return Go(step_ == Step::kPlace && status.ok() ? Step::kLook : Step::kDone);
   }
-  if (!status.ok() && !IsTransient(status)) {
+  if (IsRefusal(status)) {
     // It may be refused because an earlier request has just taken effect.
     result_ = status;
     return Go(Step::kLook);

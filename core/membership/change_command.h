@@ -35,6 +35,9 @@ struct UnfinishedNode {
   uint32_t listed_in = 0;  // The configuration that names it, if that was seen.
 };
 
+// Whether this answer to a request shows that the request has no effect.
+bool IsRefusal(const absl::Status& answer);
+
 class ChangeCommand {
  public:
   enum class Step : uint8_t {

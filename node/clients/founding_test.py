@@ -2,6 +2,8 @@
 """A cluster is founded once, whatever disks it loses, and its removed machines get nothing."""
 
 import contextlib
+import pathlib
+import re
 import shutil
 import socket
 import unittest
@@ -311,8 +313,32 @@ class FoundingTest(unittest.TestCase):
                 cluster.kill(1)
                 with socket.create_server((cluster.host(1), cluster.port)) as removed:
                     cluster.operate('get', 'k', '--stale')
+                    named = cluster.run('get', 'k', '--stale', f'--dir={cluster.data}',
+                                        f'--addr={cluster.host(1)}:{cluster.port}')
+                    self.assertIn('removed', named.stderr)
                     removed.setblocking(False)
                     self.assertRaises(BlockingIOError, removed.accept)
+
+    def test_only_a_known_outcome_restores_trust_in_a_machine_whose_removal_was_asked(self):
+        for mode in ('ordered', 'raft', 'bracha'):
+            with self.subTest(mode), Machines(mode, VOTERS[mode]) as cluster:
+                def ask_node_1(cluster=cluster):
+                    return cluster.run('get', 'k', '--stale', f'--dir={cluster.data}',
+                                       f'--addr={cluster.host(1)}:{cluster.port}')
+
+                cluster.found_and_write()
+                remove = ('members', 'remove', '1', f'--dir={cluster.data}')
+                self.assertIn('--yes', cluster.run(*remove).stderr)
+                self.assertEqual(ask_node_1().returncode, 0)
+                # What a command leaves that was killed after its request.
+                config = pathlib.Path(cluster.config(1)).read_text()
+                key = re.search(r'public_key: "(.*?)"', config)[1]
+                pathlib.Path(cluster.data, 'node-1.leaving').write_text(key + '\n')
+                self.assertIn('--yes', cluster.run(*remove).stderr)
+                if mode == 'bracha':  # The command has seen that no change is in progress.
+                    self.assertEqual(ask_node_1().returncode, 0)
+                else:
+                    self.assertIn('may have removed node 1', ask_node_1().stderr)
 
     def test_the_stopped_founder_of_a_grown_cluster_confirms_no_backup(self):
         for mode in ('ordered', 'raft', 'bracha'):
@@ -343,7 +369,16 @@ class FoundingTest(unittest.TestCase):
             cluster.output('backup', backup, *cluster.flags(5))
             verify = ('verify', backup, '--node=5', f'--dir={cluster.data}')
             cluster.output(*verify)
-            cluster.operate('members', 'remove', '5', '--yes')
+            witness = cluster.redis(2)
+            lines = witness('DISTDB.MEMBERS').count('\n')
+            cluster.spawn(99, [cluster.program, 'members', 'remove', '5', '--yes',
+                               f'--dir={cluster.data}'])
+            while cluster.processes[99].poll() is None:
+                if witness('DISTDB.MEMBERS').count('\n') < lines:
+                    break
+            cluster.kill(99)
+            self.assertIn('removed', cluster.run(*verify).stderr)
+            cluster.run('members', 'remove', '5', '--yes', f'--dir={cluster.data}')
             self.assertIn('node 5 was removed', cluster.run(*verify).stderr)
             cluster.output(*verify, f'--earlier={cluster.config(5)}')
 

@@ -294,16 +294,21 @@ int RunEpochCommand(const std::string& dir, const std::string& verb,
   if (!lock.ok()) return Fail(kExitBadUsage, lock.status());
   // It also brings the directory up to date, and delivers a SWITCH that a killed command left.
   absl::Status status = (*epochs)->Survey();
+  const bool is_surveyed = status.ok();
   EpochCommand command(*client, dir, epochs->get());
-  if (status.ok() && !verb.empty()) {
+  if (is_surveyed && !verb.empty()) {
     status = verb == "add"       ? command.Add()
              : verb == "replace" ? command.Replace(id)
              : verb == "remove"  ? command.Remove(id)
                                  : command.Cancel();
   }
-  if (id != 0) EndLeaving(dir, id, status);
+  // The members change only while they are paused, and each SWITCH is recorded as it is seen.
+  const bool is_paused = (*epochs)->coordinator().IsAnyPaused();
+  if (!verb.empty() && is_surveyed && (status.ok() || !is_paused)) {
+    for (uint32_t each = 1; each <= kNodesMax; ++each) EndLeaving(dir, each);
+  }
   if (status.ok()) return kExitDone;
-  if ((*epochs)->coordinator().IsAnyPaused() && verb != "cancel")
+  if (is_paused && verb != "cancel")
     Warn(
         "writes are paused until a change succeeds, or you run `distdb members "
         "cancel`");

@@ -367,14 +367,19 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
       case Step::kDraft:
         command.HandleDraft(DraftNewNode(client, dir, id, listing));
         break;
-      case Step::kRequest:
-        if (retires_machine) BeginLeaving(dir, id);
+      case Step::kRequest: {
+        const bool is_only_request = retires_machine && BeginLeaving(dir, id);
         // The node that was asked may be ignoring it.
         if (trusts_none && std::exchange(has_requested, true))
           client.TurnToNext();
-        command.HandleResult(trusts_none ? AskPastRefusals(client, command)
-                                         : Ask(client, command));
+        const absl::Status answer = trusts_none
+                                        ? AskPastRefusals(client, command)
+                                        : Ask(client, command);
+        if (is_only_request && membership::IsRefusal(answer))
+          EndLeaving(dir, id);
+        command.HandleResult(answer);
         break;
+      }
       case Step::kDropDraft:
         DropDraft(dir, id);
         command.HandleResult(absl::OkStatus());
@@ -396,7 +401,7 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
         command.HandleResult(absl::OkStatus());
         break;
       case Step::kDone:
-        if (retires_machine) EndLeaving(dir, id, command.result());
+        if (retires_machine && command.result().ok()) EndLeaving(dir, id);
         return command.result();
     }
   }

@@ -98,7 +98,8 @@ std::string FileIn(const std::string& dir, const std::string& name) {
 using AddressesByApplication = std::map<std::string, std::vector<std::string>>;
 
 // A removed machine may be compromised, so it must get no password and no request, even by --addr.
-absl::Status CheckNoneRemoved(const DirectoryNodes& nodes) {
+absl::Status CheckNoneRemoved(const std::string& dir,
+                              const DirectoryNodes& nodes) {
   std::map<std::string, uint32_t> removed;  // By client address.
   const auto address_of = [](const NodeConfig& config) {
     return FindMember(config, config.node_id()).client_address();
@@ -113,6 +114,10 @@ absl::Status CheckNoneRemoved(const DirectoryNodes& nodes) {
     const auto node =
         removed.find(std::string(absl::StripAsciiWhitespace(text)));
     if (node == removed.end()) continue;
+    if (nodes.leaving.contains(node->second)) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("--addr: ", text, ": ", WhyLeaving(dir, node->second)));
+    }
     return absl::InvalidArgumentError(absl::StrCat(
         "--addr: ", text, " was node ", node->second,
         ", and has been removed or replaced; name a member, or omit --addr"));
@@ -131,11 +136,11 @@ absl::StatusOr<AddressesByApplication> ClientAddressesIn(const std::string& dir,
   if (!nodes.ok())
     return absl::InvalidArgumentError(
         absl::StrCat("--dir: ", nodes.status().message()));
-  if (absl::Status status = CheckNoneRemoved(*nodes); !status.ok())
+  if (absl::Status status = CheckNoneRemoved(dir, *nodes); !status.ok())
     return status;
   for (uint32_t i = 0; i < kNodesMax; ++i) {
     const uint32_t id = (last + i) % kNodesMax + 1;
-    if (!nodes->current.contains(id) || nodes->leaving.contains(id)) continue;
+    if (!nodes->current.contains(id)) continue;
     const NodeConfig& config = nodes->current.at(id);
     const std::string& address = FindMember(config, id).client_address();
     if (!address.empty()) addresses[config.application()].push_back(address);

@@ -152,6 +152,8 @@ int VerifyBackup(const std::string& path) {
     const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
     const absl::StatusOr<DirectoryNodes> nodes = NodesIn(dir);
     if (!dir.empty() && !nodes.ok()) return Fail(kExitBadUsage, nodes.status());
+    if (nodes.ok() && nodes->leaving.contains(id))
+      return Fail(kExitFailed, WhyLeaving(dir, id));
     if (nodes.ok() && nodes->removed.contains(id)) {
       return Fail(kExitFailed,
                   absl::StrCat("node ", id,

@@ -160,8 +160,11 @@ absl::Status LocalCluster::PlanNew(const LocalClusterOptions& options) {
 }
 
 absl::Status LocalCluster::UseExisting() {
-  const absl::StatusOr<DirectoryNodes> all = NodesIn(dir_);
+  absl::StatusOr<DirectoryNodes> all = NodesIn(dir_);
   if (!all.ok()) return all.status();
+  // The quorum may still need them. One that has been removed learns it from the others.
+  for (const uint32_t id : all->leaving)
+    all->current.insert(all->removed.extract(id));
   if (all->current.empty())
     return absl::NotFoundError(dir_ + " has no configuration file of a member");
   for (const auto& [id, config] : all->current) {

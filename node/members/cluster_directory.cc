@@ -45,6 +45,13 @@ std::string LeavingPath(const std::string& dir, uint32_t id) {
   return absl::StrCat(dir, "/node-", id, ".leaving");
 }
 
+bool IsLeaving(const std::string& dir, const NodeConfig& config) {
+  std::string key;
+  std::getline(std::ifstream(LeavingPath(dir, config.node_id())), key);
+  return !key.empty() &&
+         key == FindMember(config, config.node_id()).public_key();
+}
+
 // Each node as its own file has it.
 membership::Roster OwnersOf(const ConfigsByNode& configs) {
   membership::Roster owners;
@@ -170,13 +177,12 @@ absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir) {
     const uint32_t id = node.value() + 1;
     const auto listed = record->roster.find(node);
     const bool is_member =
-        listed != record->roster.end() &&
-        listed->second.machine.key == FindMember(config, id).public_key();
-    if (std::string key;
-        std::getline(std::ifstream(LeavingPath(dir, id)), key) &&
-        key == FindMember(config, id).public_key())
-      nodes.leaving.insert(id);
-    (is_member || !is_complete ? nodes.current : nodes.removed)[id] =
+        !is_complete ||
+        (listed != record->roster.end() &&
+         listed->second.machine.key == FindMember(config, id).public_key());
+    const bool is_leaving = is_member && IsLeaving(dir, config);
+    if (is_leaving) nodes.leaving.insert(id);
+    (is_member && !is_leaving ? nodes.current : nodes.removed)[id] =
         std::move(config);
   }
   std::error_code error;
@@ -190,20 +196,25 @@ absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir) {
   return nodes;
 }
 
-void BeginLeaving(const std::string& dir, uint32_t id) {
+bool BeginLeaving(const std::string& dir, uint32_t id) {
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
-  if (!config.ok()) return;
+  if (!config.ok() || IsLeaving(dir, *config)) return false;
   // If the directory cannot be written, the command warns of that as it records the members.
   ReplaceFileDurably(LeavingPath(dir, id),
                      FindMember(*config, id).public_key() + "\n")
       .IgnoreError();
+  return true;
 }
 
-void EndLeaving(const std::string& dir, uint32_t id,
-                const absl::Status& result) {
-  if (absl::IsUnavailable(result) || absl::IsDeadlineExceeded(result)) return;
+void EndLeaving(const std::string& dir, uint32_t id) {
   std::error_code none;
   std::filesystem::remove(LeavingPath(dir, id), none);
+}
+
+std::string WhyLeaving(const std::string& dir, uint32_t id) {
+  return absl::StrCat("an interrupted command may have removed node ", id,
+                      "; repeat it, or delete ", LeavingPath(dir, id),
+                      " if that machine is to stay a member");
 }
 
 Members FoundersIn(const std::string& dir, uint64_t cluster_id) {

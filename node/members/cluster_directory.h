@@ -41,23 +41,26 @@ membership::Listing RelocateListing(const std::string& dir,
 absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
                                                         uint64_t cluster_id);
 
-// The configuration files of the directory, by node. Those of machines that the record shows to
-// have been removed are apart from the others.
+// The configuration files of the directory, by node. A machine counts as removed from when a
+// command asks for its removal or replacement, since that command may be killed before it records
+// the result.
 struct DirectoryNodes {
   std::map<uint32_t, NodeConfig> current;
   std::map<uint32_t, NodeConfig> removed;
   // The ".old" files, of machines whose number another one has taken.
   std::vector<NodeConfig> replaced;
-  // Those of `current` that a command may have removed or replaced without recording it.
+  // Those of `removed` that the record still lists.
   std::set<uint32_t> leaving;
 };
 absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir);
 
-// Before a command asks the cluster to remove or replace this node's machine.
-void BeginLeaving(const std::string& dir, uint32_t id);
-// When that command ends. The node stays `leaving` if `result` does not show what has happened.
-void EndLeaving(const std::string& dir, uint32_t id,
-                const absl::Status& result);
+// Before each request to remove or replace this node's machine. Returns false if an earlier request
+// may still take effect.
+bool BeginLeaving(const std::string& dir, uint32_t id);
+// Requires that every such request has been refused, or that its effect is in the record.
+void EndLeaving(const std::string& dir, uint32_t id);
+// For an error about a node that is `leaving`: the cause and the remedy.
+std::string WhyLeaving(const std::string& dir, uint32_t id);
 
 // Configuration 0, by the files that `init` wrote. It is empty if none of them is left.
 Members FoundersIn(const std::string& dir, uint64_t cluster_id);
