@@ -57,7 +57,8 @@ absl::Status CheckCluster(const Config& config) {
         absl::StrCat("members contains a node id above ", config.nodes - 1));
   }
   if (config.starts_under_grants &&
-      (config.mode != Mode::kOrdered || config.entry_format < kEntryFormat3)) {
+      (config.mode != Mode::kOrdered ||
+       FirstEntryFormat(config) < kEntryFormat3)) {
     return absl::InvalidArgumentError(
         "starts_under_grants needs mode ordered with entry format 3 or later");
   }
@@ -74,7 +75,7 @@ absl::Status CheckSizes(const Config& config) {
   return CheckRanges<size_t>({
       {"window", config.window, 1, kWindowMax},
       {"window_bytes_max", config.window_bytes_max, 1, kMemoryBytesMax},
-      {"entry_format", config.entry_format, kFirstEntryFormat,
+      {"entry_format", FirstEntryFormat(config), kFirstEntryFormat,
        LatestEntryFormat(config.mode)},
       {"value_bytes_max", config.value_bytes_max, kValueBytesMax,
        kValueBytesCeiling},

@@ -118,8 +118,9 @@ struct Config {
   // Not owned; outlives the replica. Null but in a simulation.
   RareEvents* rare_events = nullptr;
 
-  // Of the first entry of the log. The same at all members, for ever.
-  uint32_t entry_format = kFirstEntryFormat;
+  // Of the first entry of the log. The same at all members, for ever. 0: the mode's
+  // default. Read it through FirstEntryFormat.
+  uint32_t entry_format = 0;
   OrderedLimits ordered;
   // In protocol 2 of mode ordered, the signatures of writes cover it.
   uint64_t cluster_id = 0;
@@ -139,6 +140,14 @@ struct Config {
 constexpr uint32_t LatestEntryFormat(Mode mode) {
   return mode == Mode::kOrdered || mode == Mode::kRaft ? kEntryFormat4
                                                        : kEntryFormat2;
+}
+
+// By default, that of a cluster which `distdb init` creates.
+inline uint32_t FirstEntryFormat(const Config& config) {
+  if (config.entry_format != 0) return config.entry_format;
+  return config.mode == Mode::kOrdered || config.mode == Mode::kRaft
+             ? kLatestEntryFormat
+             : kFirstEntryFormat;
 }
 
 inline NodeSet MembersOf(const Config& config) {

@@ -34,7 +34,7 @@ class EntryFormatTest : public ::testing::TestWithParam<Mode> {
     EXPECT_TRUE(replica.store().Find("late") != nullptr);
   }
 
-  testing::ChangingCluster nodes_{GetParam(), 4};
+  testing::ChangingCluster nodes_{GetParam(), 4, kFirstEntryFormat};
   testing::Cluster& cluster_ = nodes_.cluster();
 };
 INSTANTIATE_TEST_SUITE_P(Modes, EntryFormatTest,

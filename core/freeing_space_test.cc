@@ -52,7 +52,6 @@ class FreeingSpaceTest : public ::testing::TestWithParam<Mode> {
 
   testing::Cluster cluster_{4, [](Config& config) {
                               config.mode = GetParam();
-                              config.entry_format = kEntryFormat4;
                               config.snapshot_chunk_bytes = 1024;
                             }};
 };

@@ -99,7 +99,6 @@ class LongWritesTest : public ::testing::TestWithParam<Mode> {
 
   testing::Cluster cluster_{kNodes, [](Config& config) {
                               config.mode = GetParam();
-                              config.entry_format = kEntryFormat4;
                               config.snapshot_log_bytes = 1'000'000;
                               config.retained_memory_bytes_max = 0;
                             }};

@@ -133,10 +133,9 @@ constexpr PropertyClaim kOrderedClaims[] = {
     {"OneListPerNumber", ClaimedWhile::kAtMostFFail},
     {"ChangesEnd", ClaimedWhile::kAtMostFFail},
     {"MemoryBound", ClaimedWhile::kAtMostFFail},
-    // The known limits of this protocol (ordered/README.md).
-    {"NoEarlyExpiry", ClaimedWhile::kNobodyLies},
-    {"FetchBound", ClaimedWhile::kNobodyLies},
-    {"InitialLogBound", ClaimedWhile::kNobodyLies},
+    {"NoEarlyExpiry", ClaimedWhile::kAtMostFFail},
+    {"FetchBound", ClaimedWhile::kAtMostFFail},
+    {"InitialLogBound", ClaimedWhile::kAtMostFFail},
 };
 
 constexpr ModeRow kRows[] = {

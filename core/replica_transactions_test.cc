@@ -245,10 +245,7 @@ TEST(ReplicaTransactionsTest,
      AMachineStoppedWithAllItsClocksConfirmsNoShortLock) {
   for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
     for (int trial = 0; trial < 8; ++trial) {
-      Cluster cluster(4, [&](Config& config) {
-        config.mode = mode;
-        config.entry_format = kLatestEntryFormat;
-      });
+      Cluster cluster(4, [&](Config& config) { config.mode = mode; });
       cluster.Run();
       // For that machine, it is as if all other clocks jumped.
       const int stopped = trial % 4;

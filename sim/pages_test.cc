@@ -30,8 +30,7 @@ std::string WhenClaimed(const ModeRow& mode, Property property) {
     if (claim.property != PropertyName(property)) continue;
     switch (claim.when) {
       case ClaimedWhile::kNobodyLies:
-        // Only protocol 1 of mode ordered has that limit, as the page says below the table.
-        return mode.mode == Mode::kOrdered ? "f" : "no liars";
+        return "no liars";
       case ClaimedWhile::kAtMostFFail:
         return "f";
       case ClaimedWhile::kAlways:

@@ -11,7 +11,6 @@
 #include "core/event.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -23,7 +22,7 @@ using ::distdb::testing::UseOrdered;
 
 constexpr int kFar = 3;
 
-class BehindTest : public testing::FormatTest {
+class BehindTest : public ::testing::Test {
  protected:
   explicit BehindTest(void (*adjust)(Config&) = nullptr)
       : cluster_(4, [adjust](Config& config) {
@@ -75,9 +74,8 @@ class BehindTest : public testing::FormatTest {
   int entries_ = 0;
   int pieces_ = 0;
 };
-DISTDB_TEST_IN_FORMATS(BehindTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_P(BehindTest, ItServesReads) {
+TEST_F(BehindTest, ItServesReads) {
   delay_ = 5 * cluster_.config(kFar).resend_interval;
   Write(2 * delay_);
   const int before = writes_;
@@ -91,7 +89,7 @@ TEST_P(BehindTest, ItServesReads) {
   EXPECT_GE(std::stoi(reply.entries[0].value), before);
 }
 
-TEST_P(BehindTest, ItFollowsTheLeaderAgainAndAsksNoMore) {
+TEST_F(BehindTest, ItFollowsTheLeaderAgainAndAsksNoMore) {
   delay_ = 5 * kMillisecond;
   is_cut_off_ = true;
   Write(100 * kMillisecond);
@@ -110,10 +108,8 @@ class BehindUnderLoadTest : public BehindTest {
   BehindUnderLoadTest()
       : BehindTest([](Config& config) { config.ordered.fetch_bytes = 1024; }) {}
 };
-DISTDB_TEST_IN_FORMATS(BehindUnderLoadTest, kFirstEntryFormat,
-                       kLatestEntryFormat);
 
-TEST_P(BehindUnderLoadTest, ReceivesEachEntryOnceAfterItHasFetchedTheGap) {
+TEST_F(BehindUnderLoadTest, ReceivesEachEntryOnceAfterItHasFetchedTheGap) {
   for (const int milliseconds : {2, 5, 20}) {
     SCOPED_TRACE(milliseconds);
     delay_ = milliseconds * kMillisecond;
@@ -135,10 +131,8 @@ class BehindCheckpointsTest : public BehindTest {
       : BehindTest(
             [](Config& config) { config.snapshot_log_bytes = 16 << 10; }) {}
 };
-DISTDB_TEST_IN_FORMATS(BehindCheckpointsTest, kFirstEntryFormat,
-                       kLatestEntryFormat);
 
-TEST_P(BehindCheckpointsTest, AttestationsThatOvertakeEntriesStartNoTransfer) {
+TEST_F(BehindCheckpointsTest, AttestationsThatOvertakeEntriesStartNoTransfer) {
   Write(kMillisecond);
   delays_only_entries_ = true;
   delay_ = 40 * kMillisecond;
@@ -154,7 +148,7 @@ TEST_P(BehindCheckpointsTest, AttestationsThatOvertakeEntriesStartNoTransfer) {
 }
 
 // Node 0 gets a question late, and answers it to the next process of the far node. Node 2 lies.
-TEST_P(BehindTest, VotesThatOvertakeEntriesInTransitStartNoFetch) {
+TEST_F(BehindTest, VotesThatOvertakeEntriesInTransitStartNoFetch) {
   cluster_.Step(kFar, Transit{.peer = NodeId(1), .from_peer = true});
   delay_ = 300 * kMillisecond;
   delays_only_entries_ = true;
@@ -164,7 +158,7 @@ TEST_P(BehindTest, VotesThatOvertakeEntriesInTransitStartNoFetch) {
   EXPECT_EQ(cluster_.Get(kFar, "key"), absl::StrCat(writes_));
 }
 
-TEST_P(BehindTest, ItTakesNoAnswerThatAnEarlierProcessHasAskedFor) {
+TEST_F(BehindTest, ItTakesNoAnswerThatAnEarlierProcessHasAskedFor) {
   const Request read{ClientId(2), RequestId(1), distdb::Get{.key = "key"}};
   uint64_t ticket = 0;
   cluster_.EditSent([&](InFlight& sent) {

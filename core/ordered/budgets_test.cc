@@ -52,10 +52,7 @@ TEST(BudgetsTest, AFloodOfSessionsTakesOnePlaceInTheWindow) {
 
 // Node 0 claims a lost disk twice, and node 3 is 10 ms away. Returns whether node 1 still leads.
 bool KeepsItsLeader(bool certifies) {
-  Cluster cluster(4, [](Config& config) {
-    config.mode = Mode::kOrdered;
-    config.entry_format = kLatestEntryFormat;
-  });
+  Cluster cluster(4, [](Config& config) { config.mode = Mode::kOrdered; });
   cluster.Run(5 * kSecond);
   Liar liar(cluster, 0);
   bool delays = true;

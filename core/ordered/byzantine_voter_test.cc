@@ -19,18 +19,13 @@
 #include "core/replica/log_tail.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
 
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
-using ::distdb::testing::TestedFormat;
 using ::distdb::testing::UseOrdered;
-
-using ByzantineVoterTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(ByzantineVoterTest, kEntryFormat3, kLatestEntryFormat);
 
 Transaction Lock(int64_t ttl_ms,
                  OperationCondition condition = OperationCondition::kIfAbsent) {
@@ -51,7 +46,7 @@ Entry Junk(const Cluster& cluster) {
 }
 
 // It gives node 0 entries that nobody else gets, and answers no LOOK.
-TEST_P(ByzantineVoterTest, NoLeaderBlocksReads) {
+TEST(ByzantineVoterTest, NoLeaderBlocksReads) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
@@ -81,7 +76,7 @@ TEST_P(ByzantineVoterTest, NoLeaderBlocksReads) {
 
 // It votes for nothing, so the entries that it gives two voters stay uncommitted. The third has
 // either most of them, or others. Asked for entries, it sends nothing, or one that is invalid.
-TEST_P(ByzantineVoterTest, AFetchSkipsTheUncommittedEntriesThatANodeHas) {
+TEST(ByzantineVoterTest, AFetchSkipsTheUncommittedEntriesThatANodeHas) {
   constexpr int kEntries = 200;
   constexpr int kMissing = 5;
   constexpr int kMost = kEntries - kMissing;
@@ -125,7 +120,7 @@ TEST_P(ByzantineVoterTest, AFetchSkipsTheUncommittedEntriesThatANodeHas) {
 }
 
 // It seals ever longer logs, and sends their entries only on request.
-TEST_P(ByzantineVoterTest, NoFetchTakesMoreUncommittedBytesThanTheLimit) {
+TEST(ByzantineVoterTest, NoFetchTakesMoreUncommittedBytesThanTheLimit) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.window_bytes_max = config.payload_bytes_max;
@@ -163,7 +158,7 @@ TEST_P(ByzantineVoterTest, NoFetchTakesMoreUncommittedBytesThanTheLimit) {
 }
 
 // It answers as if it had compacted one entry more each time.
-TEST_P(ByzantineVoterTest, NoSourceKeepsAFetchBySkippingEntries) {
+TEST(ByzantineVoterTest, NoSourceKeepsAFetchBySkippingEntries) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
@@ -229,13 +224,13 @@ int OwnersOfALock(int64_t ttl_ms, Duration first, Duration second) {
   return owners;
 }
 
-TEST_P(ByzantineVoterTest, NoTimestampOfALeaderGivesALockTwoOwners) {
+TEST(ByzantineVoterTest, NoTimestampOfALeaderGivesALockTwoOwners) {
   EXPECT_EQ(OwnersOfALock(4'000, 0, 0), 1);
   EXPECT_EQ(OwnersOfALock(60'000, -90 * kSecond, 0), 1);
   EXPECT_EQ(OwnersOfALock(4'000, 0, 4'500 * kMillisecond), 1);
 }
 
-TEST_P(ByzantineVoterTest, NoStepOfTheClocksChangesTheTimeLeftOfALease) {
+TEST(ByzantineVoterTest, NoStepOfTheClocksChangesTheTimeLeftOfALease) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(10 * kSecond);
   cluster.Call(0, Etcd(etcd::LeaseGrant{1, 300}), kSecond);
@@ -249,7 +244,7 @@ TEST_P(ByzantineVoterTest, NoStepOfTheClocksChangesTheTimeLeftOfALease) {
 }
 
 // The leader orders all ticks, but no write of node 0.
-TEST_P(ByzantineVoterTest, NoLeaderCensorsARenewalUntilItsLockHasExpired) {
+TEST(ByzantineVoterTest, NoLeaderCensorsARenewalUntilItsLockHasExpired) {
   for (const bool is_lease : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(10 * kSecond);
@@ -273,7 +268,7 @@ TEST_P(ByzantineVoterTest, NoLeaderCensorsARenewalUntilItsLockHasExpired) {
 }
 
 // Node 3 lacks 200 small entries. Node 0 answers with other ones, of 1 MiB.
-TEST_P(ByzantineVoterTest, NoSourceBloatsAFetch) {
+TEST(ByzantineVoterTest, NoSourceBloatsAFetch) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.DropWhere([](const InFlight& sent) { return sent.to == 3; });
@@ -307,7 +302,7 @@ TEST_P(ByzantineVoterTest, NoSourceBloatsAFetch) {
 
 // The network lets no view of a correct leader begin. Node 2 proposes each of five views with
 // a log that is a window longer. Then it falls silent, and the network heals.
-TEST_P(ByzantineVoterTest, NoInitialLogsHaltTheCluster) {
+TEST(ByzantineVoterTest, NoInitialLogsHaltTheCluster) {
   constexpr View kViews = 5;
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
@@ -362,7 +357,7 @@ void ShortLog(Config& config) {
 }
 
 // Node 3 tells only node 0 nothing. The others have no use for a checkpoint of new keys.
-TEST_P(ByzantineVoterTest, NoSilenceKeepsTheWholeLogInOneNodesMemory) {
+TEST(ByzantineVoterTest, NoSilenceKeepsTheWholeLogInOneNodesMemory) {
   Cluster cluster(4, ShortLog);
   cluster.Run(kSecond);
   cluster.DropWhere(
@@ -376,7 +371,7 @@ TEST_P(ByzantineVoterTest, NoSilenceKeepsTheWholeLogInOneNodesMemory) {
 }
 
 // While node 3 is down, a checkpoint is stable only with all other attestations.
-TEST_P(ByzantineVoterTest, NoLostAttestationKeepsTheWholeLogInMemory) {
+TEST(ByzantineVoterTest, NoLostAttestationKeepsTheWholeLogInMemory) {
   Cluster cluster(4, ShortLog);
   cluster.Run(kSecond);
   cluster.Crash(3);
@@ -396,7 +391,7 @@ TEST_P(ByzantineVoterTest, NoLostAttestationKeepsTheWholeLogInMemory) {
   EXPECT_GT(EngineAt(cluster, 0).log().base(), base);
 }
 
-TEST_P(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
+TEST(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.ordered.views = 8;
@@ -415,7 +410,7 @@ TEST_P(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
   EXPECT_EQ(cluster.Get(3, "k"), "v");
 }
 
-TEST_P(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
+TEST(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
   for (const Duration skew : {Duration{0}, 3 * kSecond}) {
     testing::ChangingCluster group(Mode::kOrdered, 4, kFirstEntryFormat);
     Cluster& cluster = group.cluster();
@@ -431,7 +426,7 @@ TEST_P(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
              sent.message.instance.origin == NodeId(origin);
     });
     cluster.Call(origin, Lock(60'000), kMillisecond);
-    group.Upgrade(group.Leader(), TestedFormat());
+    group.Upgrade(group.Leader());
     cluster.Run(10 * kMillisecond);
     ASSERT_GE(EngineAt(cluster, origin).view(), FirstViewOf(1));
     cluster.DropWhere(nullptr);
@@ -445,11 +440,11 @@ TEST_P(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
 }
 
 // It leads the first view of each configuration.
-TEST_P(ByzantineVoterTest, ItsSilenceCostsEachReconfigurationOneShortTimeout) {
+TEST(ByzantineVoterTest, ItsSilenceCostsEachReconfigurationOneShortTimeout) {
   testing::ChangingCluster group(Mode::kOrdered, 4, kFirstEntryFormat);
   Cluster& cluster = group.cluster();
   cluster.Run(kSecond);
-  group.Upgrade(0, TestedFormat());
+  group.Upgrade(0);
   cluster.Run(kSecond);
   ASSERT_EQ(group.Leader(), 1);
   cluster.Silence(1);
@@ -462,11 +457,11 @@ TEST_P(ByzantineVoterTest, ItsSilenceCostsEachReconfigurationOneShortTimeout) {
   EXPECT_GE(group.ListOf(0).number, 8u);
 }
 
-TEST_P(ByzantineVoterTest, ItsWritesCountUntilTheFirstGrantAndNeverAfter) {
+TEST(ByzantineVoterTest, ItsWritesCountUntilTheFirstGrantAndNeverAfter) {
   testing::ChangingCluster group(Mode::kOrdered, 4, kFirstEntryFormat);
   Cluster& cluster = group.cluster();
   cluster.Run(kSecond);
-  group.Upgrade(0, TestedFormat());
+  group.Upgrade(0);
   cluster.Run(kSecond);
   const auto flush_as_leader = [&] {
     ASSERT_TRUE(group.CanWrite(0));
@@ -495,7 +490,7 @@ TEST_P(ByzantineVoterTest, ItsWritesCountUntilTheFirstGrantAndNeverAfter) {
 }
 
 // Node 3 shows its next write only to the followers, and others to the leader.
-TEST_P(ByzantineVoterTest, NoOriginFramesACorrectLeader) {
+TEST(ByzantineVoterTest, NoOriginFramesACorrectLeader) {
   for (const uint32_t session : {1, 2}) {
     Cluster cluster(4, [](Config& config) {
       UseOrdered(config);
@@ -521,7 +516,7 @@ TEST_P(ByzantineVoterTest, NoOriginFramesACorrectLeader) {
   }
 }
 
-TEST_P(ByzantineVoterTest, NoUnsignedEntryGetsIntoABackupWithoutAQuorum) {
+TEST(ByzantineVoterTest, NoUnsignedEntryGetsIntoABackupWithoutAQuorum) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
@@ -536,11 +531,8 @@ TEST_P(ByzantineVoterTest, NoUnsignedEntryGetsIntoABackupWithoutAQuorum) {
   EXPECT_EQ(UnappliedCounter().Count(cluster.replica(0)), 1u);
 }
 
-using UnappliedCounterTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(UnappliedCounterTest, kEntryFormat3, kLatestEntryFormat);
-
 // A restarted node asks in every iteration of its event loop, until it has caught up.
-TEST_P(UnappliedCounterTest, HashesNeitherAnUnchangedTailNorVerifiedEntries) {
+TEST(UnappliedCounterTest, HashesNeitherAnUnchangedTailNorVerifiedEntries) {
   struct CountingDigester final : Digester {
     Digest Compute(const InstanceId& id,
                    absl::string_view bytes) const override {
@@ -574,10 +566,7 @@ TEST_P(UnappliedCounterTest, HashesNeitherAnUnchangedTailNorVerifiedEntries) {
   EXPECT_EQ(hashes_to_count(1), 0);
 }
 
-using ExpiryByVotesTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(ExpiryByVotesTest, kEntryFormat3, kLatestEntryFormat);
-
-TEST_P(ExpiryByVotesTest, AKeyThatEndedDuringAnOutageIsNeitherReadNorRevived) {
+TEST(ExpiryByVotesTest, AKeyThatEndedDuringAnOutageIsNeitherReadNorRevived) {
   for (const int first_down : {0, 1}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);

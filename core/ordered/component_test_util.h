@@ -124,11 +124,6 @@ class ComponentTest : public ::testing::Test {
     log_.ApplyNext();
   }
 
-  void UseFormat4() {
-    node_.configuration.Adopt(
-        {.voters = NodeSet::FirstN(4), .formats = {{kEntryFormat4, 0}}}, {});
-  }
-
   void Vote(int from, const Place& place, Index committed = 0, View view = 1) {
     node_.votes.Add(NodeId(from), {view, place.index, committed}, place.digest);
     node_.votes.Count(node_.installed_view());
@@ -187,6 +182,24 @@ class SmallWindowTest : public ComponentTest {
   SmallWindowTest()
       : ComponentTest(
             {.ordered = {.uncommitted_entries = 2, .fetch_bytes = 1}}) {}
+};
+
+// A cluster that was created in entry format 1.
+class Protocol1Test : public ComponentTest {
+ protected:
+  explicit Protocol1Test(Config config = {})
+      : ComponentTest(InFirstFormat(config)) {}
+
+  void Upgrade() {
+    node_.configuration.Adopt(
+        {.voters = NodeSet::FirstN(4), .formats = {{kEntryFormat4, 0}}}, {});
+  }
+
+ private:
+  static Config InFirstFormat(Config config) {
+    config.entry_format = kFirstEntryFormat;
+    return config;
+  }
 };
 
 }  // namespace distdb::ordered

@@ -41,7 +41,7 @@ Configuration::Configuration(const Config& config)
 }
 
 void Configuration::Share() {
-  format_ = members_.NextFormat(config_.entry_format);
+  format_ = members_.NextFormat(FirstEntryFormat(config_));
   if (format_ >= kEntryFormat3)
     shared_ = std::make_shared<const Members>(members_);
 }

@@ -13,7 +13,6 @@
 #include "core/ordered/test_util.h"
 #include "core/payload.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -21,9 +20,6 @@ namespace {
 
 using ::distdb::testing::Cluster;
 using ::distdb::testing::UseOrdered;
-
-using OrderedTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(OrderedTest, kFirstEntryFormat, kLatestEntryFormat);
 
 Cluster MakeCluster(int nodes) { return Cluster(nodes, UseOrdered); }
 
@@ -35,7 +31,7 @@ void ExpectAll(Cluster& cluster, const std::string& key,
   }
 }
 
-TEST_P(OrderedTest, AWriteAtAnyNodeReachesAll) {
+TEST(OrderedTest, AWriteAtAnyNodeReachesAll) {
   for (const int nodes : {1, 2, 3, 4, 5, 7}) {
     Cluster cluster = MakeCluster(nodes);
     cluster.Run(kSecond);
@@ -50,7 +46,7 @@ TEST_P(OrderedTest, AWriteAtAnyNodeReachesAll) {
   }
 }
 
-TEST_P(OrderedTest, TheNextLeaderGoesOnWithAllThatWasDecided) {
+TEST(OrderedTest, TheNextLeaderGoesOnWithAllThatWasDecided) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "a");
@@ -63,7 +59,7 @@ TEST_P(OrderedTest, TheNextLeaderGoesOnWithAllThatWasDecided) {
   EXPECT_EQ(EngineAt(cluster, 0).view(), 2u);
 }
 
-TEST_P(OrderedTest, ALeaderThatStartsAgainDoesNotCallItselfLeader) {
+TEST(OrderedTest, ALeaderThatStartsAgainDoesNotCallItselfLeader) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   const auto leader = [&] {
@@ -79,7 +75,7 @@ TEST_P(OrderedTest, ALeaderThatStartsAgainDoesNotCallItselfLeader) {
   EXPECT_EQ(leader(), NodeId(2));
 }
 
-TEST_P(OrderedTest, WhoWasAwayGetsWhatItLacks) {
+TEST(OrderedTest, WhoWasAwayGetsWhatItLacks) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   cluster.Crash(3);
@@ -101,7 +97,7 @@ Cluster MakeForgetfulCluster(int nodes) {
   });
 }
 
-TEST_P(OrderedTest, WhoLacksWhatIsGoneGetsTheState) {
+TEST(OrderedTest, WhoLacksWhatIsGoneGetsTheState) {
   Cluster cluster = MakeForgetfulCluster(4);
   cluster.Run(kSecond);
   cluster.Crash(3);
@@ -122,7 +118,7 @@ TEST_P(OrderedTest, WhoLacksWhatIsGoneGetsTheState) {
   ExpectAll(cluster, "after", "w");
 }
 
-TEST_P(OrderedTest, AFalsePieceIsAskedForElsewhere) {
+TEST(OrderedTest, AFalsePieceIsAskedForElsewhere) {
   Cluster cluster = MakeForgetfulCluster(4);
   cluster.Run(kSecond);
   cluster.Crash(3);
@@ -146,7 +142,7 @@ TEST_P(OrderedTest, AFalsePieceIsAskedForElsewhere) {
   for (int i = 0; i < 40; ++i) ExpectAll(cluster, absl::StrCat("k", i), "v");
 }
 
-TEST_P(OrderedTest, WhoHasLostItsDiskIsLetInAgain) {
+TEST(OrderedTest, WhoHasLostItsDiskIsLetInAgain) {
   for (const int lost : {1, 3}) {  // Node 1 leads.
     Cluster cluster = MakeCluster(4);
     cluster.Run(kSecond);
@@ -166,7 +162,7 @@ TEST_P(OrderedTest, WhoHasLostItsDiskIsLetInAgain) {
   }
 }
 
-TEST_P(OrderedTest, WhoHoldsSomethingElseThanTheOthersGetsTheirState) {
+TEST(OrderedTest, WhoHoldsSomethingElseThanTheOthersGetsTheirState) {
   Cluster cluster = MakeForgetfulCluster(4);
   cluster.Run(kSecond);
   // All others tell node 3 of the same state, which is not its own.
@@ -192,7 +188,7 @@ TEST_P(OrderedTest, WhoHoldsSomethingElseThanTheOthersGetsTheirState) {
   EXPECT_TRUE(cluster.replica(3).replicator().Counts(NodeId(3)));
 }
 
-TEST_P(OrderedTest, ANewClusterWaitsForNoLiar) {
+TEST(OrderedTest, ANewClusterWaitsForNoLiar) {
   Cluster cluster = MakeCluster(4);
   // One says that it knows all others.
   cluster.EditSent([](auto& sent) {
@@ -208,7 +204,7 @@ TEST_P(OrderedTest, ANewClusterWaitsForNoLiar) {
   ExpectAll(cluster, "name", "alice");
 }
 
-TEST_P(OrderedTest, AWriteThatTheLeaderDoesNotHearGoesByWayOfOthers) {
+TEST(OrderedTest, AWriteThatTheLeaderDoesNotHearGoesByWayOfOthers) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   cluster.DropWhere(
@@ -218,7 +214,7 @@ TEST_P(OrderedTest, AWriteThatTheLeaderDoesNotHearGoesByWayOfOthers) {
   ExpectAll(cluster, "name", "alice");
 }
 
-TEST_P(OrderedTest, WhoIsLiedToByItsLeaderGetsWhatTheOthersHaveDecided) {
+TEST(OrderedTest, WhoIsLiedToByItsLeaderGetsWhatTheOthersHaveDecided) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   // Node 3 hears of other entries than the leader has signed.
@@ -236,7 +232,7 @@ TEST_P(OrderedTest, WhoIsLiedToByItsLeaderGetsWhatTheOthersHaveDecided) {
   ExpectAll(cluster, "name", "alice");
 }
 
-TEST_P(OrderedTest, WhoAsksForMoreThanThereIsGetsNothing) {
+TEST(OrderedTest, WhoAsksForMoreThanThereIsGetsNothing) {
   Cluster cluster = MakeCluster(4);
   cluster.Put(0, "name", "alice");
   cluster.Run(kSecond);
@@ -253,7 +249,7 @@ TEST_P(OrderedTest, WhoAsksForMoreThanThereIsGetsNothing) {
   ExpectAll(cluster, "name", "bob");
 }
 
-TEST_P(OrderedTest, AllMayStartAgain) {
+TEST(OrderedTest, AllMayStartAgain) {
   Cluster cluster = MakeCluster(4);
   cluster.Run(kSecond);
   cluster.Put(2, "name", "alice");

@@ -40,7 +40,6 @@ TEST_F(EntryValidatorTest, NoOpeningPassesForAConfiguration) {
 }
 
 TEST_F(EntryValidatorTest, RefusesMalformedAndOversizedBatches) {
-  UseFormat4();
   Apply(Opening(1));
   const EntryValidator validator(
       node_.config,
@@ -91,8 +90,9 @@ TEST_F(EntryValidatorTest, AGrantNeedsProtocol2AndTheOriginThatItNames) {
       bytes,
       DigestSigner(&digester_, kOperator).Sign(OperatorsText(Epoch(1), bytes)));
   Entry entry{.instance = {Epoch(1)}, .payload = Payload(bytes)};
-  EXPECT_FALSE(node_.validator.IsSigned(entry));
   Config config = node_.config;
+  config.entry_format = kFirstEntryFormat;
+  EXPECT_FALSE(NodeState(config, {}).validator.IsSigned(entry));
   config.entry_format = kEntryFormat3;
   const NodeState upgraded(config, {});
   EXPECT_TRUE(upgraded.validator.IsSigned(entry));

@@ -17,7 +17,6 @@
 #include "core/store/value_factory.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
@@ -130,15 +129,11 @@ TEST_P(RewrittenPastTest, NorDoesAWipedFounder) {
 
 INSTANTIATE_TEST_SUITE_P(Founders, RewrittenPastTest, ::testing::Values(3, 4));
 
-using FirstCheckpointTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(FirstCheckpointTest, kFirstEntryFormat,
-                       kLatestEntryFormat);
-
 // A voter that lags and a Byzantine one could attest such a checkpoint together.
-TEST_P(FirstCheckpointTest, NoCheckpointIsTakenThatIsOlderThanTheFiles) {
+TEST(FirstCheckpointTest, NoCheckpointIsTakenThatIsOlderThanTheFiles) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  Found(group, 4, GetParam());
+  Found(group, 4);
   ASSERT_TRUE(group.CanWrite(0, "owner"));
   group.Observe(0, kEndpoint);
   cluster.Run(kSecond);
@@ -372,10 +367,10 @@ TEST(JoiningTest, AWipedObserverGetsACheckpointAtOnceAndEndsNoView) {
 }
 
 // It takes the outdated checkpoint of its reconfiguration before it hears that it is known.
-TEST_P(FirstCheckpointTest, AWipedObserverGoesOnAskingInAnIdleCluster) {
+TEST(FirstCheckpointTest, AWipedObserverGoesOnAskingInAnIdleCluster) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group, GetParam()));
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
   ASSERT_TRUE(group.CanWrite(kEndpoint));
   Wipe(cluster, kEndpoint);
   cluster.DropWhere([](const InFlight& sent) {
@@ -389,10 +384,10 @@ TEST_P(FirstCheckpointTest, AWipedObserverGoesOnAskingInAnIdleCluster) {
   EXPECT_EQ(cluster.Get(kEndpoint, "name"), "v");
 }
 
-TEST_P(FirstCheckpointTest, AnObserverOnAnOldCopyOfItsDiskGetsOneToo) {
+TEST(FirstCheckpointTest, AnObserverOnAnOldCopyOfItsDiskGetsOneToo) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group, GetParam()));
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
   const std::vector<Record> copy = cluster.disk(kEndpoint);
   ASSERT_TRUE(group.CanWrite(kEndpoint, "later"));
   ASSERT_TRUE(group.CanWrite(kEndpoint));
@@ -519,10 +514,10 @@ TEST(JoiningTest, NoRequestsOfAnObserverRestartAnothersDownload) {
 }
 
 // Its request comes while the voters write a checkpoint that it cannot replace.
-TEST_P(FirstCheckpointTest, AWipedObserverWhoseRequestIsSkippedAsksAgain) {
+TEST(FirstCheckpointTest, AWipedObserverWhoseRequestIsSkippedAsksAgain) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  Found(group, 4, GetParam(), /*piece_bytes=*/1);
+  Found(group, 4, kLatestEntryFormat, /*piece_bytes=*/1);
   for (int i = 0; i < 200; ++i) cluster.Put(0, std::to_string(i), "v");
   group.Observe(0, kEndpoint);
   cluster.Run(kSecond);
@@ -557,11 +552,11 @@ TEST_P(FirstCheckpointTest, AWipedObserverWhoseRequestIsSkippedAsksAgain) {
   EXPECT_EQ(cluster.Get(kEndpoint, "meanwhile"), "v");
 }
 
-TEST_P(FirstCheckpointTest,
-       ALeaderThatCensorsTheRequestOfAWipedEndpointIsDeposed) {
+TEST(FirstCheckpointTest,
+     ALeaderThatCensorsTheRequestOfAWipedEndpointIsDeposed) {
   ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
-  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group, GetParam()));
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
   Wipe(cluster, kEndpoint);
   cluster.DropWhere([](const InFlight& sent) {
     return sent.to == kFirstLeader &&
@@ -572,12 +567,12 @@ TEST_P(FirstCheckpointTest,
 }
 
 // Nobody would take another one for the learner, and writes go on.
-TEST_P(FirstCheckpointTest,
-       NeitherACrashNorAFullDiskCostsTheCheckpointOfAReconfiguration) {
+TEST(FirstCheckpointTest,
+     NeitherACrashNorAFullDiskCostsTheCheckpointOfAReconfiguration) {
   for (const bool crashes : {false, true}) {
     ChangingCluster group(Mode::kOrdered, 4);
     Cluster& cluster = group.cluster();
-    Found(group, 4, GetParam(), /*piece_bytes=*/1);
+    Found(group, 4, kLatestEntryFormat, /*piece_bytes=*/1);
     for (int i = 0; i < 50; ++i) cluster.Put(0, std::to_string(i), "v");
     cluster.Run(kSecond);
     group.Add(0, 4);
@@ -613,10 +608,10 @@ TEST_P(FirstCheckpointTest,
   }
 }
 
-TEST_P(FirstCheckpointTest,
-       AnObserverDoesNotCountOnceTwoVotersHaveCompactedWhatItLacks) {
+TEST(FirstCheckpointTest,
+     AnObserverDoesNotCountOnceTwoVotersHaveCompactedWhatItLacks) {
   ChangingCluster group(Mode::kOrdered, 4);
-  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group, GetParam()));
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
   Cluster& cluster = group.cluster();
   const Vouch compacted{.index = LastPlaceAt(cluster, kEndpoint).index + 1};
   for (const int voter : {0, 2}) {

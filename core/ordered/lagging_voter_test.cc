@@ -9,7 +9,6 @@
 
 #include "core/config.h"
 #include "core/digest.h"
-#include "core/entry_format.h"
 #include "core/numbers.h"
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/inspector.h"
@@ -19,15 +18,12 @@
 #include "core/ordered/quorums.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
 
 class LaggingVoterTest : public ComponentTest {
  protected:
-  LaggingVoterTest() : ComponentTest({.entry_format = kEntryFormat4}) {}
-
   void CertifyEndOfConfiguration(const Place& end) {
     for (const int voter : {2, 3}) {
       reconfiguration_.HandleEndorsement(
@@ -107,13 +103,9 @@ TEST_F(LaggingVoterTest, ForgetsCompactionsWithTheCheckpointsThatExplainThem) {
   EXPECT_FALSE(attestations_.AreNeededEntriesCompacted());
 }
 
-using LaggingLeaderTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(LaggingLeaderTest, kFirstEntryFormat,
-                       kLatestEntryFormat);
-
 // Node 1 leads, and commits with the votes of node 3, which then fails, and of one voter that
 // learns of no commit. The fourth voter misses everything. Either of these leads next.
-TEST_P(LaggingLeaderTest, StartsItsViewAlthoughOnlyOneVoterKnowsTheCommits) {
+TEST(LaggingLeaderTest, StartsItsViewAlthoughOnlyOneVoterKnowsTheCommits) {
   const std::pair<int, Index> cases[] = {{0, 2}, {0, 4}, {2, 2}, {2, 4}};
   for (const auto& each : cases) {
     SCOPED_TRACE(&each - cases);
@@ -187,10 +179,8 @@ class CutOffVoterTest : public ::testing::Test {
     ASSERT_FALSE(engine().fetcher().IsFetching(head));
   }
 
-  testing::Cluster cluster_{4, [](Config& config) {
-                              config.mode = Mode::kOrdered;
-                              config.entry_format = kEntryFormat4;
-                            }};
+  testing::Cluster cluster_{
+      4, [](Config& config) { config.mode = Mode::kOrdered; }};
 };
 
 TEST_F(CutOffVoterTest, KeepsItsVoteWhileItWaitsForEqualCheckpoints) {

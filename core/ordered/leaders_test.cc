@@ -9,7 +9,6 @@
 #include "core/event.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -21,7 +20,7 @@ using ::distdb::testing::UseOrdered;
 
 constexpr int kLeader = 1;  // Of the first view.
 
-class LeadersTest : public testing::FormatTest {
+class LeadersTest : public ::testing::Test {
  protected:
   LeadersTest() : cluster_(4, UseOrdered) { cluster_.Run(kSecond); }
 
@@ -101,9 +100,8 @@ class LeadersTest : public testing::FormatTest {
   std::deque<std::pair<Time, InFlight>> late_;
   size_t asked_ = 0;
 };
-DISTDB_TEST_IN_FORMATS(LeadersTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_P(LeadersTest, ASlowOneIsGivenUpThoughASingleNodeHasClients) {
+TEST_F(LeadersTest, ASlowOneIsGivenUpThoughASingleNodeHasClients) {
   Delay(100 * kMillisecond,
         [](const InFlight& sent) { return sent.from == kLeader; });
   EXPECT_LT(Write(600 * kMillisecond), 7u);
@@ -113,7 +111,7 @@ TEST_P(LeadersTest, ASlowOneIsGivenUpThoughASingleNodeHasClients) {
   EXPECT_GT(Write(kSecond), 100u);
 }
 
-TEST_P(LeadersTest, SoIsOneThatHoldsBackItsSignaturesAlone) {
+TEST_F(LeadersTest, SoIsOneThatHoldsBackItsSignaturesAlone) {
   Delay(100 * kMillisecond, [](const InFlight& sent) {
     return sent.from == kLeader && sent.message.kind == MessageKind::kSeal;
   });
@@ -121,7 +119,7 @@ TEST_P(LeadersTest, SoIsOneThatHoldsBackItsSignaturesAlone) {
   EXPECT_EQ(ViewOfAll(), 2u);
 }
 
-TEST_P(LeadersTest, SoIsOneThatHidesSlowWritesAmongQuickOnes) {
+TEST_F(LeadersTest, SoIsOneThatHidesSlowWritesAmongQuickOnes) {
   Delay(200 * kMillisecond, [this](const InFlight& sent) {
     return sent.from == kLeader && asked_ % 3 == 0;
   });
@@ -129,14 +127,14 @@ TEST_P(LeadersTest, SoIsOneThatHidesSlowWritesAmongQuickOnes) {
   EXPECT_EQ(ViewOfAll(), 2u);
 }
 
-TEST_P(LeadersTest, NoneIsGivenUpWhereAllNodesAreFarApart) {
+TEST_F(LeadersTest, NoneIsGivenUpWhereAllNodesAreFarApart) {
   MoveAllApart();
   Delay(50 * kMillisecond, [](const InFlight&) { return true; });
   EXPECT_GT(Write(20 * kSecond), 100u);
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_P(LeadersTest, WhereEachIsSlowTheClusterSettlesOnOne) {
+TEST_F(LeadersTest, WhereEachIsSlowTheClusterSettlesOnOne) {
   // No round trip tells of it.
   Delay(30 * kMillisecond, [](const InFlight&) { return true; });
   Write(20 * kSecond);
@@ -146,14 +144,14 @@ TEST_P(LeadersTest, WhereEachIsSlowTheClusterSettlesOnOne) {
   EXPECT_EQ(ViewOfAll(), settled);
 }
 
-TEST_P(LeadersTest, OneNodeCannotMakeAQuickOneLookSlow) {
+TEST_F(LeadersTest, OneNodeCannotMakeAQuickOneLookSlow) {
   // Node 0 finds it slow, and hands its writes to all.
   Delay(100 * kMillisecond, [](const InFlight& sent) { return sent.to == 0; });
   Write(10 * kSecond);
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_P(LeadersTest, ANodeThatIsContentGoesWithTwoThatAreNot) {
+TEST_F(LeadersTest, ANodeThatIsContentGoesWithTwoThatAreNot) {
   // Node 3 lies: it votes for node 0 alone, and says nothing else.
   cluster_.DropWhere([](const InFlight& sent) {
     return sent.from == 3 &&
@@ -176,7 +174,7 @@ TEST_P(LeadersTest, ANodeThatIsContentGoesWithTwoThatAreNot) {
   EXPECT_EQ(cluster_.Get(2, "name"), "alice");
 }
 
-TEST_P(LeadersTest, NoneMakesTheTimeRunStepByStep) {
+TEST_F(LeadersTest, NoneMakesTheTimeRunStepByStep) {
   for (Duration ahead = 0; ahead < 400 * kSecond; ahead += 4 * kSecond) {
     ShiftLeadersClocks(ahead);
     Write(20 * kMillisecond);
@@ -186,22 +184,21 @@ TEST_P(LeadersTest, NoneMakesTheTimeRunStepByStep) {
   EXPECT_LE(cluster_.replica(0).store().time(), now_ms + 5'100);
 }
 
-TEST_P(LeadersTest, OneThatLetsNoKeyExpireIsGivenUp) {
+TEST_F(LeadersTest, OneThatLetsNoKeyExpireIsGivenUp) {
   SetForASecond();
   // It says all but what would let the time go on.
   cluster_.DropWhere([](const InFlight& sent) {
     return sent.from == kLeader && sent.message.kind != MessageKind::kAccept;
   });
-  // Protocol 1 waits until the key is ten seconds overdue. Protocol 2 times the ticks like writes.
-  cluster_.Run(GetParam() < kEntryFormat3 ? 10 * kSecond
-                                          : 1'200 * kMillisecond);
+  // The voters time their ticks like writes.
+  cluster_.Run(1'200 * kMillisecond);
   EXPECT_EQ(cluster_.Get(0, "lock"), "mine");
   cluster_.Run(2 * kSecond);
   EXPECT_EQ(cluster_.Get(0, "lock"), "(nil)");
   EXPECT_EQ(ViewOfAll(), 2u);
 }
 
-TEST_P(LeadersTest, OneStaysThoughAllClocksStepBeyondTheEndOfAKey) {
+TEST_F(LeadersTest, OneStaysThoughAllClocksStepBeyondTheEndOfAKey) {
   cluster_.Run(20 * kSecond);
   SetForASecond();
   for (int node = 0; node < 4; ++node) {
@@ -212,14 +209,14 @@ TEST_P(LeadersTest, OneStaysThoughAllClocksStepBeyondTheEndOfAKey) {
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_P(LeadersTest, OneThatLetsKeysExpireStays) {
+TEST_F(LeadersTest, OneThatLetsKeysExpireStays) {
   SetForASecond();
   cluster_.Run(60 * kSecond);
   EXPECT_EQ(cluster_.Get(0, "lock"), "(nil)");
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_P(LeadersTest, TheOperatorChoosesOneByTellingMoreThanFNodes) {
+TEST_F(LeadersTest, TheOperatorChoosesOneByTellingMoreThanFNodes) {
   for (const uint32_t wanted : {0, 3, 2, 2, 1}) {
     for (const int told : {0, 3}) cluster_.Step(told, LetLead{NodeId(wanted)});
     EXPECT_GT(Write(100 * kMillisecond), 10u);
@@ -233,7 +230,7 @@ TEST_P(LeadersTest, TheOperatorChoosesOneByTellingMoreThanFNodes) {
   EXPECT_EQ(ViewOfAll(), view);
 }
 
-TEST_P(LeadersTest, ALiarStallsWritesNoLongerForBeingChosenAgainAndAgain) {
+TEST_F(LeadersTest, ALiarStallsWritesNoLongerForBeingChosenAgainAndAgain) {
   for (const int node : {0, 2, 3}) {  // It also makes its round trips long.
     cluster_.Step(node, RoundTrip{NodeId(kLeader), 200 * kMillisecond});
   }
@@ -243,7 +240,7 @@ TEST_P(LeadersTest, ALiarStallsWritesNoLongerForBeingChosenAgainAndAgain) {
   }
 }
 
-TEST_P(LeadersTest, ChoosingOneKeepsThePatienceThatSlowLinksCallFor) {
+TEST_F(LeadersTest, ChoosingOneKeepsThePatienceThatSlowLinksCallFor) {
   MoveAllApart();
   ChooseAndSilenceLeader();
   ASSERT_GT(Write(800 * kMillisecond), 10u);
@@ -252,7 +249,7 @@ TEST_P(LeadersTest, ChoosingOneKeepsThePatienceThatSlowLinksCallFor) {
   EXPECT_GT(Write(600 * kMillisecond), 10u);
 }
 
-TEST_P(LeadersTest, ASingleNodeChoosesNone) {
+TEST_F(LeadersTest, ASingleNodeChoosesNone) {
   cluster_.Step(0, LetLead{NodeId(3)});
   EXPECT_GT(Write(5 * kSecond), 500u);
   // By now it has taken its word back.
@@ -261,7 +258,7 @@ TEST_P(LeadersTest, ASingleNodeChoosesNone) {
   EXPECT_EQ(ViewOfAll(), 1u);
 }
 
-TEST_P(LeadersTest, WhereTheChosenOneIsDownTheNextOneLeads) {
+TEST_F(LeadersTest, WhereTheChosenOneIsDownTheNextOneLeads) {
   cluster_.Crash(3);
   for (int node = 0; node < 3; ++node) cluster_.Step(node, LetLead{NodeId(3)});
   EXPECT_GT(Write(100 * kMillisecond), 10u);

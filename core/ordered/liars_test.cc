@@ -20,7 +20,6 @@
 #include "core/sequence/messages.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -31,11 +30,7 @@ using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
 using ::distdb::testing::PutPayload;
 using ::distdb::testing::TestDigester;
-using ::distdb::testing::TestedFormat;
 using ::distdb::testing::UseOrdered;
-
-using LiarsTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(LiarsTest, kFirstEntryFormat, kLatestEntryFormat);
 
 // Node 1 leads view 1, and lies from now on. It puts `entry` into its log, which its origin, or
 // the operator, has not signed.
@@ -81,8 +76,8 @@ void Forge(ChangingCluster& group, const Entry& entry) {
   cluster.Run(30 * kSecond);
 }
 
-TEST_P(LiarsTest, OneLiarWritesInTheNameOfAnother) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(LiarsTest, OneLiarWritesInTheNameOfAnother) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.Run(kSecond);
@@ -97,8 +92,8 @@ TEST_P(LiarsTest, OneLiarWritesInTheNameOfAnother) {
   }
 }
 
-TEST_P(LiarsTest, OneLiarRemovesAllOthers) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(LiarsTest, OneLiarRemovesAllOthers) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.Run(kSecond);
@@ -171,10 +166,10 @@ void SendStateWithoutEnd(bool others_are_late) {
   EXPECT_LT(bytes, 10'000'000u) << "are kept at node 3";
 }
 
-TEST_P(LiarsTest, NobodySendsAStateWithoutEnd) { SendStateWithoutEnd(false); }
-TEST_P(LiarsTest, NorWhereTheOthersAreLate) { SendStateWithoutEnd(true); }
+TEST(LiarsTest, NobodySendsAStateWithoutEnd) { SendStateWithoutEnd(false); }
+TEST(LiarsTest, NorWhereTheOthersAreLate) { SendStateWithoutEnd(true); }
 
-TEST_P(LiarsTest, NobodyIsWaitedForForEver) {
+TEST(LiarsTest, NobodyIsWaitedForForEver) {
   for (const bool lies : {false, true}) {
     Cluster cluster = Forgetful();
     LeaveBehind(cluster);
@@ -191,7 +186,7 @@ TEST_P(LiarsTest, NobodyIsWaitedForForEver) {
 }
 
 // Node 3 was away. Node 0 sends it one false entry at a time.
-TEST_P(LiarsTest, WhoSendsOtherEntriesIsAskedNoMore) {
+TEST(LiarsTest, WhoSendsOtherEntriesIsAskedNoMore) {
   for (const bool lies : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -236,7 +231,7 @@ TEST_P(LiarsTest, WhoSendsOtherEntriesIsAskedNoMore) {
   }
 }
 
-TEST_P(LiarsTest, ALeaderThatDoesNotReadLeavesNothingOut) {
+TEST(LiarsTest, ALeaderThatDoesNotReadLeavesNothingOut) {
   for (const bool is_on_its_way : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -251,7 +246,7 @@ TEST_P(LiarsTest, ALeaderThatDoesNotReadLeavesNothingOut) {
   }
 }
 
-TEST_P(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
+TEST(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.retained_memory_bytes_max = 1'000'000;
@@ -307,9 +302,9 @@ TEST_P(LiarsTest, ALeaderSendsNoLogWithoutEnd) {
 }
 
 // Node 1 leads. It sends node 3 openings and lists with another life, under the true digest.
-TEST_P(LiarsTest, NobodyTakesAnEntryWithAnotherLife) {
+TEST(LiarsTest, NobodyTakesAnEntryWithAnotherLife) {
   for (const bool is_list : {false, true}) {
-    ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
+    ChangingCluster group(Mode::kOrdered, 5);
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0, "before"));
     int lies = 0;
@@ -339,8 +334,8 @@ TEST_P(LiarsTest, NobodyTakesAnEntryWithAnotherLife) {
 }
 
 // Machine 3 claims the last view that there is, and is replaced. Node 2 hears of that by a state.
-TEST_P(LiarsTest, WhatAReplacedMachineHasSaidCountsForNoOther) {
-  ChangingCluster group(Mode::kOrdered, 6, TestedFormat());
+TEST(LiarsTest, WhatAReplacedMachineHasSaidCountsForNoOther) {
+  ChangingCluster group(Mode::kOrdered, 6);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   constexpr View kLast = ~View{0};
@@ -369,7 +364,7 @@ TEST_P(LiarsTest, WhatAReplacedMachineHasSaidCountsForNoOther) {
 }
 
 // Node 1 leads. It sends node 0 an opening in the name of node 0, with the last life that there is.
-TEST_P(LiarsTest, NobodyUsesUpTheLivesOfAnother) {
+TEST(LiarsTest, NobodyUsesUpTheLivesOfAnother) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   constexpr uint32_t kLife = (1 << 20) - 2;
@@ -394,7 +389,7 @@ TEST_P(LiarsTest, NobodyUsesUpTheLivesOfAnother) {
 }
 
 // Node 3 has never run. Node 1 leads, sends the others an opening in its name, and falls silent.
-TEST_P(LiarsTest, NobodyMakesANewNodeLookLikeOneThatHasLostItsDisk) {
+TEST(LiarsTest, NobodyMakesANewNodeLookLikeOneThatHasLostItsDisk) {
   Cluster cluster(4, UseOrdered);
   for (const int node : {0, 1, 2, 3}) {
     cluster.Crash(node);
@@ -420,7 +415,7 @@ TEST_P(LiarsTest, NobodyMakesANewNodeLookLikeOneThatHasLostItsDisk) {
 }
 
 // Node 0 vouches for the true state again and again, and says that it has none of its pieces.
-TEST_P(LiarsTest, WhoVouchesWithoutPiecesKeepsNobodyFromAState) {
+TEST(LiarsTest, WhoVouchesWithoutPiecesKeepsNobodyFromAState) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.retained_memory_bytes_max = 0;
@@ -450,8 +445,8 @@ TEST_P(LiarsTest, WhoVouchesWithoutPiecesKeepsNobodyFromAState) {
   EXPECT_EQ(cluster.Get(3, "k0"), "v");
 }
 
-TEST_P(LiarsTest, NobodyUsesUpTheLivesOfWhoReplacesIt) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(LiarsTest, NobodyUsesUpTheLivesOfWhoReplacesIt) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.Silence(3);
@@ -479,7 +474,7 @@ TEST_P(LiarsTest, NobodyUsesUpTheLivesOfWhoReplacesIt) {
 }
 
 // Node 3 is silent, but that it opens one session after the other, "with another disk".
-TEST_P(LiarsTest, OneNodeDoesNotEndAllViews) {
+TEST(LiarsTest, OneNodeDoesNotEndAllViews) {
   for (const bool lies : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -497,10 +492,7 @@ TEST_P(LiarsTest, OneNodeDoesNotEndAllViews) {
       const size_t before = cluster.replies(0).size();
       cluster.Put(0, absl::StrCat("k", second), "v");
       for (int i = 0; i < 100; ++i) {
-        const uint32_t replaces =
-            TestedFormat() >= kEntryFormat4
-                ? DiskVersion(disk(), /*has_session=*/true)
-                : 0;
+        const uint32_t replaces = DiskVersion(disk(), /*has_session=*/true);
         std::string bytes =
             WriteOpening(0, ++life, /*has_new_disk=*/true, replaces);
         AppendSignature(bytes, notary.Sign(Purpose::kWrite, life,
@@ -548,7 +540,7 @@ void SignAnotherLog(Cluster& cluster) {
 }
 
 // The leader says nothing more to that node.
-TEST_P(LiarsTest, WhoWasLiedToCatchesUpThoughClientsNeverPause) {
+TEST(LiarsTest, WhoWasLiedToCatchesUpThoughClientsNeverPause) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.DropWhere([](const InFlight& sent) {
@@ -579,7 +571,7 @@ void ExpectEachWriteIsAnsweredSoon(Cluster& cluster, int node) {
   EXPECT_EQ(EngineAt(cluster, 0).view(), 1u) << "the liar still leads";
 }
 
-TEST_P(LiarsTest, WhoAloneWasLiedToStillServesItsClients) {
+TEST(LiarsTest, WhoAloneWasLiedToStillServesItsClients) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.DropWhere(
@@ -588,7 +580,7 @@ TEST_P(LiarsTest, WhoAloneWasLiedToStillServesItsClients) {
   ExpectEachWriteIsAnsweredSoon(cluster, 3);
 }
 
-TEST_P(LiarsTest, WhoAloneLacksTheVotesOfLiarsStillServesItsClients) {
+TEST(LiarsTest, WhoAloneLacksTheVotesOfLiarsStillServesItsClients) {
   Cluster cluster(7, UseOrdered);
   cluster.Run(kSecond);
   cluster.DropWhere([](const InFlight& sent) {

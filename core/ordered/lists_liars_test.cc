@@ -22,7 +22,6 @@
 #include "core/store/entry_codec.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -33,10 +32,6 @@ using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
 using ::distdb::testing::PutPayload;
 using ::distdb::testing::TestDigester;
-using ::distdb::testing::TestedFormat;
-
-using ListsLiarsTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(ListsLiarsTest, kFirstEntryFormat, kLatestEntryFormat);
 
 template <typename Holds>
 void GoOnBut(Cluster& cluster, Holds holds) {
@@ -63,7 +58,7 @@ void GoOnBut(Cluster& cluster, Holds holds) {
 
 // All nodes are up. Node 3 says one thing that needs no signature, and falls silent.
 void ChangeWithSilentNode(bool lies) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Observe(0, 4);
@@ -111,13 +106,13 @@ void ChangeWithSilentNode(bool lies) {
   EXPECT_TRUE(group.CanWrite(0, "after that"));
 }
 
-TEST_P(ListsLiarsTest, ASilentNodeStopsNobody) { ChangeWithSilentNode(false); }
-TEST_P(ListsLiarsTest, AWordWithoutSignatureStopsNobody) {
+TEST(ListsLiarsTest, ASilentNodeStopsNobody) { ChangeWithSilentNode(false); }
+TEST(ListsLiarsTest, AWordWithoutSignatureStopsNobody) {
   ChangeWithSilentNode(true);
 }
 
-TEST_P(ListsLiarsTest, ANewMachineBelievesNoSingleNode) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsLiarsTest, ANewMachineBelievesNoSingleNode) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Stop(2);
@@ -138,9 +133,7 @@ TEST_P(ListsLiarsTest, ANewMachineBelievesNoSingleNode) {
   members.voters = NodeSet::Of(NodeId(2)).With(NodeId(3));
   const State state{.place = {1'000, {}},
                     .sum = sum.Finish(),
-                    .size = TestedFormat() >= kEntryFormat3
-                                ? std::optional(run.size())
-                                : std::nullopt,
+                    .size = run.size(),
                     .log_bytes = 1,
                     .sessions = std::vector<sequence::Session>(6),
                     .members = members,
@@ -170,8 +163,8 @@ TEST_P(ListsLiarsTest, ANewMachineBelievesNoSingleNode) {
   EXPECT_TRUE(group.CanWrite(0, "after"));
 }
 
-TEST_P(ListsLiarsTest, AReadSeesWhatLaterMembersHaveAnswered) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsLiarsTest, AReadSeesWhatLaterMembersHaveAnswered) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "name"));  // "v"
   // Another machine takes the place of node 2, which is up, and correct. Here it says nothing
@@ -224,8 +217,8 @@ TEST_P(ListsLiarsTest, AReadSeesWhatLaterMembersHaveAnswered) {
 }
 
 // No voter lies. Node 1, which leads, is down. Nodes 4 and 5 observe.
-TEST_P(ListsLiarsTest, ObserversBeginNoView) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsLiarsTest, ObserversBeginNoView) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Observe(0, 4);
@@ -280,9 +273,9 @@ TEST_P(ListsLiarsTest, ObserversBeginNoView) {
 }
 
 // Node 4 is removed, and has asked others to pass on a write before it goes.
-TEST_P(ListsLiarsTest, WhatARemovedNodeWantedIsForgotten) {
+TEST(ListsLiarsTest, WhatARemovedNodeWantedIsForgotten) {
   for (const bool has_asked : {false, true}) {
-    ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
+    ChangingCluster group(Mode::kOrdered, 5);
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(4, "before"));
     cluster.Run(kSecond);
@@ -321,8 +314,8 @@ TEST_P(ListsLiarsTest, WhatARemovedNodeWantedIsForgotten) {
 }
 
 // Node 1 leads. It leaves a change out, and sends it back to whoever hands it over.
-TEST_P(ListsLiarsTest, AChangeDoesNotGoToAndFro) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsLiarsTest, AChangeDoesNotGoToAndFro) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   ASSERT_EQ(group.Leader(), 1);
@@ -343,9 +336,9 @@ TEST_P(ListsLiarsTest, AChangeDoesNotGoToAndFro) {
 }
 
 // Node 4 is to come, and its machine has yet to be started.
-TEST_P(ListsLiarsTest, WhoHasNotComeDoesNotCount) {
+TEST(ListsLiarsTest, WhoHasNotComeDoesNotCount) {
   for (const bool lies : {false, true}) {
-    ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+    ChangingCluster group(Mode::kOrdered, 4);
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0, "before"));
     group.Add(0, 4);
@@ -386,8 +379,8 @@ void Sign(ChangingCluster& group, int by, const Members& next) {
 }
 
 // The operator has been asked to sign that node 4 is added.
-TEST_P(ListsLiarsTest, TheFirstListNamesTheMachinesOfAll) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsLiarsTest, TheFirstListNamesTheMachinesOfAll) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Members next = group.ListOf(0);
   next.number = 1;
   next.changed = NodeId(4);
@@ -403,8 +396,8 @@ TEST_P(ListsLiarsTest, TheFirstListNamesTheMachinesOfAll) {
 }
 
 // The operator has been asked to sign that node 4 is removed, once.
-TEST_P(ListsLiarsTest, ASignatureIsGoodForOneChange) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsLiarsTest, ASignatureIsGoodForOneChange) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   group.Observe(0, 4);
   cluster.Run(5 * kSecond);

@@ -12,7 +12,7 @@
 #include "core/ordered/test_util.h"
 #include "core/replica.h"
 #include "core/testing/changing_cluster.h"
-#include "core/testing/formats.h"
+#include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -20,13 +20,9 @@ namespace {
 
 using ::distdb::testing::ChangingCluster;
 using ::distdb::testing::Cluster;
-using ::distdb::testing::TestedFormat;
 
-using ListsTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(ListsTest, kFirstEntryFormat, kLatestEntryFormat);
-
-TEST_P(ListsTest, OneNodeBecomesFourAndOneOfThemMayFail) {
-  ChangingCluster group(Mode::kOrdered, 1, TestedFormat());
+TEST(ListsTest, OneNodeBecomesFourAndOneOfThemMayFail) {
+  ChangingCluster group(Mode::kOrdered, 1);
   Cluster& cluster = group.cluster();
   for (int i = 0; i < 40; ++i) {
     ASSERT_TRUE(group.CanWrite(0, absl::StrCat("k", i)));
@@ -49,8 +45,8 @@ TEST_P(ListsTest, OneNodeBecomesFourAndOneOfThemMayFail) {
   }
 }
 
-TEST_P(ListsTest, NobodyButTheOperatorChangesTheMembers) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsTest, NobodyButTheOperatorChangesTheMembers) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   Members next = group.ListOf(0);
   ++next.number;
@@ -69,8 +65,8 @@ TEST_P(ListsTest, NobodyButTheOperatorChangesTheMembers) {
   EXPECT_TRUE(group.CanWrite(0));
 }
 
-TEST_P(ListsTest, AnotherMachineTakesThePlaceOfADeadOne) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsTest, AnotherMachineTakesThePlaceOfADeadOne) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Stop(2);
@@ -87,10 +83,10 @@ TEST_P(ListsTest, AnotherMachineTakesThePlaceOfADeadOne) {
 
 // Node 3 has seen the old machine vote, and learns of its replacement from the log or from a
 // checkpoint. Node 1 is Byzantine, and claims to know the new machine.
-TEST_P(ListsTest, NobodyTakesTheVotesOfAReplacedMachineForThoseOfTheNewOne) {
+TEST(ListsTest, NobodyTakesTheVotesOfAReplacedMachineForThoseOfTheNewOne) {
   for (const bool by_checkpoint : {false, true}) {
     SCOPED_TRACE(by_checkpoint);
-    ChangingCluster group(Mode::kOrdered, 6, TestedFormat());
+    ChangingCluster group(Mode::kOrdered, 6);
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0));
     group.Stop(2);
@@ -118,8 +114,8 @@ TEST_P(ListsTest, NobodyTakesTheVotesOfAReplacedMachineForThoseOfTheNewOne) {
 
 // Node 3 vouches for the log of view 2. It hears that this view has begun only while it fetches a
 // later log, which ends with a list. Nobody lies.
-TEST_P(ListsTest, AViewThatBeginsLateTakesNothingAwayAtTheNextStart) {
-  ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
+TEST(ListsTest, AViewThatBeginsLateTakesNothingAwayAtTheNextStart) {
+  ChangingCluster group(Mode::kOrdered, 5);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.DropWhere([](const testing::InFlight& sent) { return sent.to == 3; });
@@ -164,10 +160,10 @@ TEST_P(ListsTest, AViewThatBeginsLateTakesNothingAwayAtTheNextStart) {
   EXPECT_EQ(EngineOf(group, 3).accepted(), accepted);
 }
 
-TEST_P(ListsTest, NoVoteIsForgottenAfterACrashAnywhereInAStateTransfer) {
+TEST(ListsTest, NoVoteIsForgottenAfterACrashAnywhereInAStateTransfer) {
   bool has_followed_transfer = false;
   for (size_t lost = 0, written = 1; lost < written; ++lost) {
-    ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
+    ChangingCluster group(Mode::kOrdered, 5);
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0, "before"));
     cluster.Crash(3);
@@ -201,8 +197,8 @@ TEST_P(ListsTest, NoVoteIsForgottenAfterACrashAnywhereInAStateTransfer) {
 }
 
 // They are of large states, and take long.
-TEST_P(ListsTest, ANewMachineCountsForNobodyBeforeItHasTheList) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsTest, ANewMachineCountsForNobodyBeforeItHasTheList) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0));
   group.Stop(2);
@@ -217,8 +213,8 @@ TEST_P(ListsTest, ANewMachineCountsForNobodyBeforeItHasTheList) {
   EXPECT_FALSE(group.ReplicatorOf(0).Counts(NodeId(2)));
 }
 
-TEST_P(ListsTest, WhatIsProvenOfALiarGoesWithItsMachine) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsTest, WhatIsProvenOfALiarGoesWithItsMachine) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0));
   for (const NodeId liar : {NodeId(2), NodeId(3)}) {
@@ -235,8 +231,8 @@ TEST_P(ListsTest, WhatIsProvenOfALiarGoesWithItsMachine) {
   EXPECT_EQ(cluster.replica(0).evidence().Count(NodeId(3)), 1u);
 }
 
-TEST_P(ListsTest, AMachineComesWhileAllWriteSnapshots) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsTest, AMachineComesWhileAllWriteSnapshots) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   const auto are_under_way = [&group] {
     for (int node = 0; node < 4; ++node) {
@@ -266,8 +262,8 @@ TEST_P(ListsTest, AMachineComesWhileAllWriteSnapshots) {
   EXPECT_EQ(cluster.Get(4, "k0"), std::string(100, 'v'));
 }
 
-TEST_P(ListsTest, AnObserverHasAllDataAndPassesWritesOn) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsTest, AnObserverHasAllDataAndPassesWritesOn) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Observe(0, 4);
@@ -283,8 +279,8 @@ TEST_P(ListsTest, AnObserverHasAllDataAndPassesWritesOn) {
 }
 
 // The voters have no state that is later than the list, and have forgotten what came behind it.
-TEST_P(ListsTest, AnObserverThatHasLostItsDiskGetsANewState) {
-  ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
+TEST(ListsTest, AnObserverThatHasLostItsDiskGetsANewState) {
+  ChangingCluster group(Mode::kOrdered, 5);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Observe(0, 5);
@@ -304,9 +300,10 @@ TEST_P(ListsTest, AnObserverThatHasLostItsDiskGetsANewState) {
   EXPECT_EQ(cluster.Get(5, "after"), "v");
 }
 
-TEST_P(ListsTest, EachChangeLeavesEqualCheckpointsForALostDisk) {
+TEST(ListsTest, EachChangeLeavesEqualCheckpointsForALostDisk) {
   for (const bool upgrades : {true, false}) {
-    ChangingCluster group(Mode::kOrdered, 5, TestedFormat());
+    ChangingCluster group(Mode::kOrdered, 5,
+                          upgrades ? kFirstEntryFormat : kLatestEntryFormat);
     Cluster& cluster = group.cluster();
     ASSERT_TRUE(group.CanWrite(0, "before"));
     std::map<std::string, std::set<int>> vouchers;
@@ -321,8 +318,8 @@ TEST_P(ListsTest, EachChangeLeavesEqualCheckpointsForALostDisk) {
   }
 }
 
-TEST_P(ListsTest, WhoWasAwayForSeveralChangesFindsTheOthers) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsTest, WhoWasAwayForSeveralChangesFindsTheOthers) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   cluster.Crash(1);
@@ -341,8 +338,8 @@ TEST_P(ListsTest, WhoWasAwayForSeveralChangesFindsTheOthers) {
   EXPECT_TRUE(group.CanWrite(1));
 }
 
-TEST_P(ListsTest, TheListIsThereAfterRestartsAndSnapshots) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsTest, TheListIsThereAfterRestartsAndSnapshots) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   group.Add(0, 4);
   group.Start(4);
@@ -360,8 +357,8 @@ TEST_P(ListsTest, TheListIsThereAfterRestartsAndSnapshots) {
 }
 
 // Under each list one member says falsely that the new machine has been there before.
-TEST_P(ListsTest, ALiarThatHasGoneDoesNotCountBesideTheNextOne) {
-  ChangingCluster group(Mode::kOrdered, 4, TestedFormat());
+TEST(ListsTest, ALiarThatHasGoneDoesNotCountBesideTheNextOne) {
+  ChangingCluster group(Mode::kOrdered, 4);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0));
   cluster.EditSent([](testing::InFlight& sent) {

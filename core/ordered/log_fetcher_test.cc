@@ -113,7 +113,7 @@ TEST_F(LogFetcherTest,
 // Node 1 has sent the first of two committed entries, and says that more is in transit.
 class SlowAnswerTest : public ComponentTest {
  protected:
-  SlowAnswerTest() : ComponentTest({.entry_format = kEntryFormat4}) {
+  SlowAnswerTest() {
     for (const int peer : {1, 2}) node_.peers.NoteCommitIndex(NodeId(peer), 2);
     node_.peers.NoteTransit({.peer = NodeId(1), .from_peer = true});
     fetcher_.FetchCommitted(head_, NodeId(1), effects_);
@@ -140,17 +140,17 @@ TEST_F(SlowAnswerTest, IsContinuedByTheNextSource) {
   EXPECT_EQ(TakeSent<Ask>().back().after, 1u);
 }
 
-// In protocol 2, with one entry in each answer.
+// With one entry in each answer.
 class LongFetchTest : public ComponentTest {
  protected:
-  LongFetchTest() : ComponentTest(Protocol2()) {
+  LongFetchTest() : ComponentTest(OneEntryEach()) {
     for (const Entry& entry : entries_) head_ = After(head_, entry);
     for (const int peer : {1, 2}) node_.peers.NoteCommitIndex(NodeId(peer), 3);
     fetcher_.FetchCommitted(head_, NodeId(1), effects_);
     AnswerWithEntry(NodeId(1));
   }
-  static Config Protocol2() {
-    Config config{.entry_format = kEntryFormat4};
+  static Config OneEntryEach() {
+    Config config;
     config.ordered.fetch_bytes = 1;
     return config;
   }
@@ -198,8 +198,6 @@ TEST_F(LongFetchTest, KeepsNoUnprovenEntriesBeyondOneAnswer) {
 // Nodes 1 and 2 name each log first, and node 1 is Byzantine.
 class SourceChoiceTest : public ComponentTest {
  protected:
-  SourceChoiceTest() : ComponentTest({.entry_format = kEntryFormat4}) {}
-
   // Returns the node that is asked for the next committed entry.
   NodeId FetchNext() {
     const Place head = After(Head(), Next());
@@ -352,7 +350,6 @@ TEST_F(FetchLimitsTest, AProposedLogEndsWithinTheWindow) {
 }
 
 TEST_F(LogFetcherTest, APeerAnswersOnlyWhatItKnowsAndMayVouchFor) {
-  UseFormat4();
   log_.Install(
       {.place = {5, Digest{{1}}}, .sessions = log_.applied_sessions()});
   const auto answer = [&](const Ask& ask, const Digest& digest) {
@@ -370,7 +367,6 @@ TEST_F(LogFetcherTest, APeerAnswersOnlyWhatItKnowsAndMayVouchFor) {
 
 TEST_F(FetchLimitsTest,
        AnAnswerThatDoesNotFitEndsTheGuessAtOnceAndNotItsSourcesTurn) {
-  UseFormat4();
   for (uint32_t i = 1; i <= 40; ++i) log_.Append(Opening(i), /*record=*/0);
   fetcher_.FetchCommitted({50, Digest()}, NodeId(1), effects_);
   const Ask ask = TakeSent<Ask>().back();
@@ -425,14 +421,18 @@ TEST_F(InterruptedFetchTest, IsNotResumedOnceTheLocalLogIsAsLong) {
   EXPECT_EQ(Fetch().after, 0u);
 }
 
-TEST_F(FetchLimitsTest, Protocol1GuessesNoPrefix) {
+class Protocol1FetchTest : public Protocol1Test {
+ protected:
+  Protocol1FetchTest() : Protocol1Test({.ordered = {.fetch_bytes = 1}}) {}
+};
+
+TEST_F(Protocol1FetchTest, GuessesNoPrefix) {
   for (uint32_t i = 1; i <= 40; ++i) log_.Append(Opening(i), /*record=*/0);
   fetcher_.FetchCommitted({50, Digest()}, NodeId(1), effects_);
   EXPECT_EQ(TakeSent<Ask>().back().after, 0u);
 }
 
 TEST_F(FetchLimitsTest, AResumedFetchGuessesNoLocalEntriesOnTop) {
-  UseFormat4();
   Place head;
   std::string digests;  // Of all but the first entry.
   for (uint32_t i = 1; i <= 50; ++i) {
@@ -464,7 +464,7 @@ class LargeGuessTest : public ComponentTest {
     for (uint32_t i = 1; i <= 40; ++i) log_.Append(Opening(i), /*record=*/0);
   }
   static Config FewBytes() {
-    Config config{.entry_format = kEntryFormat4};
+    Config config;
     config.ordered.fetch_bytes = 1;
     config.window_bytes_max = config.payload_bytes_max = 200;
     return config;
@@ -485,7 +485,6 @@ TEST_F(LargeGuessTest, CountsAgainstTheLimitOnlyInTheInstalledView) {
 }
 
 TEST_F(FetchLimitsTest, AFewLocalEntriesThatFillAnAnswerAreNotFetchedAgain) {
-  UseFormat4();
   for (uint32_t i = 1; i <= 10; ++i) log_.Append(Opening(i), /*record=*/0);
   fetcher_.FetchCommitted({12, Digest()}, NodeId(1), effects_);
   EXPECT_EQ(TakeSent<Ask>().back().after, 10u);

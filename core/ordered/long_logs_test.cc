@@ -21,7 +21,6 @@
 #include "core/ordered/test_util.h"
 #include "core/sequence/messages.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -29,11 +28,7 @@ namespace {
 
 using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
-using ::distdb::testing::TestedFormat;
 using ::distdb::testing::UseOrdered;
-
-using LongLogsTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(LongLogsTest, kFirstEntryFormat, kLatestEntryFormat);
 
 // Writes of a liar, one behind the other.
 struct LongLog {
@@ -108,16 +103,11 @@ void ExpectThatWritesGoOnWithout(Liar& liar, View view) {
   cluster.DropWhere(nullptr);
 }
 
-bool HasProtocol2() { return TestedFormat() >= kEntryFormat3; }
-
 // How many entries a node accepts past its commit index.
-Index Window() {
-  return HasProtocol2() ? Protocol2Window(Config(), Quorums(4))
-                        : UncommittedEntriesMax(Config(), Quorums(4));
-}
+Index Window() { return Protocol2Window(Config(), Quorums(4)); }
 
 // Node 1 leads. It has each node accept a long log of its own, and falls silent.
-TEST_P(LongLogsTest, NoStatementIsTooLongToBeRead) {
+TEST(LongLogsTest, NoStatementIsTooLongToBeRead) {
   for (const int entries : {100, 66'000}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -146,7 +136,7 @@ TEST_P(LongLogsTest, NoStatementIsTooLongToBeRead) {
 }
 
 // The same, where it has node 0 fetch that log.
-TEST_P(LongLogsTest, NoFetchMakesAStatementTooLong) {
+TEST(LongLogsTest, NoFetchMakesAStatementTooLong) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "v");
@@ -166,8 +156,11 @@ TEST_P(LongLogsTest, NoFetchMakesAStatementTooLong) {
 
 // The same, where node 0 is far behind, and a view begins with all that it lacks. The test speaks
 // for nodes 1 and 2.
-TEST_P(LongLogsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
-  Cluster cluster(4, UseOrdered);
+void BeginAViewFarAhead(uint32_t format) {
+  Cluster cluster(4, [format](Config& config) {
+    UseOrdered(config);
+    config.entry_format = format;
+  });
   cluster.Run(kSecond);
   Liar one(cluster, 1);
   Liar two(cluster, 2);
@@ -188,11 +181,12 @@ TEST_P(LongLogsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
                  Tell(Begun{2, place.index}, cluster.Id(1, 2), Payload(proof)));
   cluster.Run(100 * kMillisecond);
   ASSERT_EQ(EngineAt(cluster, 0).begun().place, place);
-  if (HasProtocol2()) {
+  if (format >= kEntryFormat3) {
     EXPECT_EQ(EngineAt(cluster, 0).decided(), place.index - Window())
         << "it infers that from the window";
   } else {
     EXPECT_EQ(EngineAt(cluster, 0).accepted().index, 0u);
+    EXPECT_EQ(EngineAt(cluster, 0).decided(), 0u);
   }
   for (Liar* const each : {&one, &two}) {
     each->Accept(0, 2, place, /*decided=*/place.index - 1, /*locked=*/0);
@@ -201,8 +195,17 @@ TEST_P(LongLogsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
   EXPECT_EQ(EngineAt(cluster, 0).accepted(), place);
 }
 
+TEST(LongLogsTest, WhoIsFarBehindAcceptsOnceItKnowsWhatIsDecided) {
+  BeginAViewFarAhead(kLatestEntryFormat);
+}
+
+// Its uncommitted tail may be longer than a window.
+TEST(LongLogsTest, NoCommitIsInferredFromTheLengthOfAProtocol1Log) {
+  BeginAViewFarAhead(kFirstEntryFormat);
+}
+
 // The same, where node 3 lies, and has a correct leader order its writes while nothing is decided.
-TEST_P(LongLogsTest, NoLeaderOrdersMoreThanItsStatementHolds) {
+TEST(LongLogsTest, NoLeaderOrdersMoreThanItsStatementHolds) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 3);
@@ -216,13 +219,12 @@ TEST_P(LongLogsTest, NoLeaderOrdersMoreThanItsStatementHolds) {
         Tell(sequence::Propose{1, entry.life}, entry.instance, entry.payload));
   }
   cluster.Settle();
-  // In protocol 2, the four origins share half of the window.
-  EXPECT_EQ(LastPlaceAt(cluster, 1).index - base.index,
-            HasProtocol2() ? Window() / 8 : Window());
+  // The four origins share half of the window.
+  EXPECT_EQ(LastPlaceAt(cluster, 1).index - base.index, Window() / 8);
 }
 
 // Node 1 leads, and votes for node 0 alone. So that one takes twice as much as node 2.
-TEST_P(LongLogsTest, AViewBeginsWithLargeWritesBehindWhatOneNodeHasDecided) {
+TEST(LongLogsTest, AViewBeginsWithLargeWritesBehindWhatOneNodeHasDecided) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.window_bytes_max = 1;
@@ -245,17 +247,16 @@ TEST_P(LongLogsTest, AViewBeginsWithLargeWritesBehindWhatOneNodeHasDecided) {
 }
 
 // The same, again and again. Node 2 hears that much is decided, but not which log.
-TEST_P(LongLogsTest, NobodyAcceptsFarAheadOfWhatItKnowsToBeDecided) {
+TEST(LongLogsTest, NobodyAcceptsFarAheadOfWhatItKnowsToBeDecided) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.raft.election_timeout = 3 * kSecond;
   });
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
-  // In protocol 2 the window starts at a commit index that is durable, and so lags.
-  const Index step = HasProtocol2() ? Window() / 2 : Window();
-  const LongLog log(
-      liar, HasProtocol2() ? 3 * Window() : ContentsMax(Quorums(4)) + Window());
+  // The window starts at a commit index that is durable, and so lags.
+  const Index step = Window() / 2;
+  const LongLog log(liar, 3 * Window());
   cluster.DropWhere([&](const InFlight& sent) {
     if (sent.from == 2) log.Answer(liar, sent);
     return sent.from % 2 == 1 || sent.to % 2 == 1;
@@ -274,7 +275,7 @@ TEST_P(LongLogsTest, NobodyAcceptsFarAheadOfWhatItKnowsToBeDecided) {
 }
 
 // Node 1 leads. Each answer begins behind the log of node 0, as if all before were decided.
-TEST_P(LongLogsTest, AnAnswerThatLeavesOutItsBeginningBringsNoMore) {
+TEST(LongLogsTest, AnAnswerThatLeavesOutItsBeginningBringsNoMore) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.raft.election_timeout = 10 * kSecond;
@@ -300,7 +301,7 @@ TEST_P(LongLogsTest, AnAnswerThatLeavesOutItsBeginningBringsNoMore) {
 
 // Node 1 leads, and gives node 2 an entry that the others lack. As node 2 leads, node 1 shows it a
 // log that goes on from there. The others would not fetch so much.
-TEST_P(LongLogsTest, ALeaderChoosesNoLogThatIsTooLongForTheOthers) {
+TEST(LongLogsTest, ALeaderChoosesNoLogThatIsTooLongForTheOthers) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
@@ -328,7 +329,7 @@ TEST_P(LongLogsTest, ALeaderChoosesNoLogThatIsTooLongForTheOthers) {
 
 // Node 2 leads view 2, and asks node 0 for the log that it shows. Node 0 sends its first entry
 // again and again.
-TEST_P(LongLogsTest, NoLiarKeepsALeaderWaitingForItsLog) {
+TEST(LongLogsTest, NoLiarKeepsALeaderWaitingForItsLog) {
   for (const bool is_new : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -364,7 +365,7 @@ TEST_P(LongLogsTest, NoLiarKeepsALeaderWaitingForItsLog) {
 }
 
 // Node 1 lies. It tells node 0 that view 2 has begun, and names itself as the first who vouches.
-TEST_P(LongLogsTest, TheLeaderOfAViewIsAskedFirstForItsLog) {
+TEST(LongLogsTest, TheLeaderOfAViewIsAskedFirstForItsLog) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   Liar liar(cluster, 1);
@@ -389,7 +390,7 @@ TEST_P(LongLogsTest, TheLeaderOfAViewIsAskedFirstForItsLog) {
 }
 
 // Node 2 begins view 2 with a long log. It votes for node 0 alone, and gives that one more.
-TEST_P(LongLogsTest, AViewBeginsBehindALongFirstLogThatOneNodeHasDecided) {
+TEST(LongLogsTest, AViewBeginsBehindALongFirstLogThatOneNodeHasDecided) {
   for (const size_t first : {Window(), 3 * Window()}) {
     SCOPED_TRACE(first);
     Cluster cluster(4, UseOrdered);
@@ -420,9 +421,8 @@ TEST_P(LongLogsTest, AViewBeginsBehindALongFirstLogThatOneNodeHasDecided) {
     log.Order(liar, 0, 2, first, first + Window());
     cluster.Run(10 * kMillisecond);
     if (first == Window()) {
-      // In protocol 2 the window moves only once 2f + 1 voters report the commit.
-      ASSERT_EQ(EngineAt(cluster, 0).accepted(),
-                HasProtocol2() ? log.places[first] : log.places.back());
+      // The window moves only once 2f + 1 voters report the commit.
+      ASSERT_EQ(EngineAt(cluster, 0).accepted(), log.places[first]);
     }
     ExpectThatWritesGoOnWithout(liar, 2);
   }

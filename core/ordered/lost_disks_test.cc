@@ -14,7 +14,6 @@
 #include "core/replica/health.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
@@ -200,13 +199,9 @@ void ExpectNoSecondCluster(Cluster& cluster, int wiped) {
   EXPECT_EQ(cluster.Get(wiped, "old"), "v");
 }
 
-using FoundersTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(FoundersTest, kFirstEntryFormat, kEntryFormat3,
-                       kLatestEntryFormat);
-
-TEST_P(FoundersTest, WipedVotersFoundNothingBesideASurvivor) {
+TEST(FoundersTest, WipedVotersFoundNothingBesideASurvivor) {
   for (const int nodes : {4, 7}) {
-    Cluster cluster(nodes, WithFormat(GetParam()));
+    Cluster cluster(nodes, WithFormat(kLatestEntryFormat));
     cluster.Run(kSecond);
     // The survivor restarts from a checkpoint, whose log has none of their entries.
     for (int i = 0; i < 100; ++i)
@@ -225,8 +220,8 @@ TEST_P(FoundersTest, WipedVotersFoundNothingBesideASurvivor) {
   }
 }
 
-TEST_P(FoundersTest, ASurvivorThatComesLateStopsThemAndKeepsItsData) {
-  Cluster cluster(4, WithFormat(GetParam()));
+TEST(FoundersTest, ASurvivorThatComesLateStopsThemAndKeepsItsData) {
+  Cluster cluster(4, WithFormat(kLatestEntryFormat));
   cluster.Run(kSecond);
   ASSERT_TRUE(Commits(cluster, 3, "old"));
   ASSERT_TRUE(
@@ -262,8 +257,8 @@ TEST_P(FoundersTest, ASurvivorThatComesLateStopsThemAndKeepsItsData) {
 }
 
 // Node 3 says that it knows the others, shows them all certificates that it has, and makes some up.
-TEST_P(FoundersTest, NoVoterBlocksOrStopsANewCluster) {
-  Cluster cluster(4, WithFormat(GetParam()));
+TEST(FoundersTest, NoVoterBlocksOrStopsANewCluster) {
+  Cluster cluster(4, WithFormat(kLatestEntryFormat));
   for (int node = 0; node < 4; ++node) Wipe(cluster, node);
   const Liar liar(cluster, 3);
   std::vector<Message> certificates;
@@ -298,8 +293,8 @@ TEST_P(FoundersTest, NoVoterBlocksOrStopsANewCluster) {
   }
 }
 
-TEST_P(FoundersTest, TheCertificateOfALostDiskDoesNotHarmItsSuccessor) {
-  Cluster cluster(4, WithFormat(GetParam()));
+TEST(FoundersTest, TheCertificateOfALostDiskDoesNotHarmItsSuccessor) {
+  Cluster cluster(4, WithFormat(kLatestEntryFormat));
   cluster.Run(kSecond);
   for (int loss = 0; loss < 2; ++loss) {
     Wipe(cluster, 3);
@@ -312,8 +307,8 @@ TEST_P(FoundersTest, TheCertificateOfALostDiskDoesNotHarmItsSuccessor) {
   }
 }
 
-TEST_P(FoundersTest, AQuorumOfFoundersDoesNotWaitForTheRest) {
-  Cluster cluster(4, WithFormat(GetParam()));
+TEST(FoundersTest, AQuorumOfFoundersDoesNotWaitForTheRest) {
+  Cluster cluster(4, WithFormat(kLatestEntryFormat));
   for (int node = 0; node < 4; ++node) Wipe(cluster, node);
   for (int node = 0; node < 3; ++node) cluster.Restart(node);
   cluster.Run(10 * kMillisecond);

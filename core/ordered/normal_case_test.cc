@@ -148,7 +148,6 @@ TEST_F(NormalCaseTest, MergesNoDraftThatForksFromAnotherLog) {
 using StableWindowTest = SmallWindowTest;
 
 TEST_F(StableWindowTest, NoVoteIsAWindowPastWhatTheOthersHaveRecorded) {
-  UseFormat4();
   AcceptEntries(2);
   log_.Commit(2, CommitReason::kQuorum);
   Receive(Opening(3));

@@ -55,7 +55,6 @@ TEST_F(ProposerTest, NoSessionNumberThatAPeerNamesLowersItsOwn) {
 
 TEST_F(ProposerTest, NoOtherSessionRestartsTheTimerOfAWatchedProposal) {
   for (const uint32_t session : {2, 1, 3}) {
-    if (session == 3) UseFormat4();  // Protocol 1 lets a later one do so.
     proposer_.HandleProposal(NodeId(3), 1, Opening(session), effects_);
     EXPECT_EQ(monitor_.forwarded().at(NodeId(3)).session, 2u);
   }
@@ -132,7 +131,6 @@ TEST_F(OpenSessionsTest, AFollowerLeavesTheLastSpaceToTheCheckpoint) {
 }
 
 TEST_F(OpenSessionsTest, ANewConfigurationDropsOnlyTheInvalidHeldWrites) {
-  UseFormat4();
   const Entry write = OwnWrite();
   held_.Add(write);
   held_.Add(OfNode3(write, 1));
@@ -141,7 +139,6 @@ TEST_F(OpenSessionsTest, ANewConfigurationDropsOnlyTheInvalidHeldWrites) {
 }
 
 TEST_F(OpenSessionsTest, AnOrderedWriteIsForwardedOnlyDuringAViewChange) {
-  UseFormat4();
   const Entry write{0, 1, {Epoch(1), NodeId(3), Seq(1)}, Opening(1).payload};
   held_.Add(write);
   log_.Append(write, /*record=*/0);
@@ -154,7 +151,6 @@ TEST_F(OpenSessionsTest, AnOrderedWriteIsForwardedOnlyDuringAViewChange) {
 
 class CongestionTest : public OpenSessionsTest {
  protected:
-  CongestionTest() { UseFormat4(); }
   // To whom the proposer sends something after so much more time.
   NodeSet ReceiversAfter(Duration time) {
     effects_.send.clear();
@@ -261,7 +257,6 @@ TEST_F(CongestionTest,
 }
 
 TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
-  UseFormat4();
   const Entry write = OwnWrite();
   Lead();
   const Index share = node_.WindowOf(NodeId(3));
@@ -272,7 +267,6 @@ TEST_F(OpenSessionsTest, NoOriginTakesMoreThanItsShareOfTheWindow) {
 }
 
 TEST_F(OpenSessionsTest, AnOpeningWaitsForItsTurnInAFullWindow) {
-  UseFormat4();
   Entry write = OwnWrite();
   write.payload = Payload(std::string(1 << 20, 'x'));
   Lead();
@@ -290,7 +284,6 @@ TEST_F(OpenSessionsTest, AnOpeningWaitsForItsTurnInAFullWindow) {
 }
 
 TEST_F(OpenSessionsTest, AWriteGoesBetweenTwoOpeningsThatHaveWaited) {
-  UseFormat4();
   const Entry write = OwnWrite();
   Lead();
   proposer_.HandleProposal(NodeId(3), node_.view(), Opening(2), effects_);
@@ -308,7 +301,6 @@ TEST_F(OpenSessionsTest, AWriteGoesBetweenTwoOpeningsThatHaveWaited) {
 }
 
 TEST_F(OpenSessionsTest, AWriteDoesNotWaitBehindAnotherOriginsWholeWindow) {
-  UseFormat4();
   Entry large = OwnWrite();
   large.payload = Payload(std::string(1 << 20, 'x'));
   Lead();
@@ -326,7 +318,6 @@ TEST_F(OpenSessionsTest, AWriteDoesNotWaitBehindAnotherOriginsWholeWindow) {
 }
 
 TEST_F(OpenSessionsTest, SmallWritesDoNotWaitForAnotherOriginsLargeOnes) {
-  UseFormat4();
   const Entry small = OwnWrite();
   Entry large = small;
   large.payload = Payload(std::string(5 << 20, 'x'));
@@ -356,7 +347,6 @@ class RenewalTest : public OpenSessionsTest {
 };
 
 TEST_F(RenewalTest, IsNotBroadcastBeforeANewSessionIsOpen) {
-  UseFormat4();
   ProposeRenewal();
   proposer_.RenewSession(2);
   TickAfterHalfATimeout();
@@ -365,7 +355,6 @@ TEST_F(RenewalTest, IsNotBroadcastBeforeANewSessionIsOpen) {
 }
 
 TEST_F(RenewalTest, IsBroadcastAgainBehindLargeWrites) {
-  UseFormat4();
   const Payload large(testing::PutPayload("k", std::string(1 << 20, 'v')));
   for (int i = 0; i < 2; ++i) proposer_.Propose(large, effects_);
   ProposeRenewal();
@@ -375,7 +364,6 @@ TEST_F(RenewalTest, IsBroadcastAgainBehindLargeWrites) {
 }
 
 TEST_F(RenewalTest, IsBroadcastToTheLeaderOfAViewThatHasNotBegun) {
-  UseFormat4();
   ProposeRenewal();
   node_.views.Enter(2);
   TickAfterHalfATimeout();

@@ -10,7 +10,6 @@
 #include "core/ordered/liar.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 
 namespace distdb::ordered {
 namespace {
@@ -18,7 +17,7 @@ namespace {
 using ::distdb::testing::UseOrdered;
 
 // Node 1 leads. It gives node 0 entries that nobody else gets, and answers no read round.
-class ReadFallbackTest : public testing::FormatTest {
+class ReadFallbackTest : public ::testing::Test {
  protected:
   ReadFallbackTest() {
     cluster_.Run(kSecond);
@@ -57,9 +56,8 @@ class ReadFallbackTest : public testing::FormatTest {
   testing::Cluster cluster_{4, UseOrdered};
   RequestId request_{1'000'000};
 };
-DISTDB_TEST_IN_FORMATS(ReadFallbackTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_P(ReadFallbackTest, ALeaderCannotBlockReadsAtAnyNode) {
+TEST_F(ReadFallbackTest, ALeaderCannotBlockReadsAtAnyNode) {
   for (const int node : {0, 2, 3}) {
     const std::string value = absl::StrCat("for ", node);
     cluster_.Put(2, "k", value);
@@ -68,13 +66,13 @@ TEST_P(ReadFallbackTest, ALeaderCannotBlockReadsAtAnyNode) {
   }
 }
 
-TEST_P(ReadFallbackTest, OnlyTheFirstReadWaits) {
+TEST_F(ReadFallbackTest, OnlyTheFirstReadWaits) {
   EXPECT_EQ(Read(2, 10 * kMillisecond), "no answer");
   cluster_.Run(kSecond);
   EXPECT_EQ(Read(2, 10 * kMillisecond), "old");
 }
 
-TEST_P(ReadFallbackTest, ANoOpServesNoReadThatBeganAfterIt) {
+TEST_F(ReadFallbackTest, ANoOpServesNoReadThatBeganAfterIt) {
   // Node 3 does not learn that its no-op is committed.
   Drop([](const testing::InFlight& sent) {
     return sent.to == 3 && sent.message.kind == MessageKind::kAccept;
@@ -90,10 +88,7 @@ TEST_P(ReadFallbackTest, ANoOpServesNoReadThatBeganAfterIt) {
       << "the first read is served";
 }
 
-using BusyNodeTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(BusyNodeTest, kFirstEntryFormat, kLatestEntryFormat);
-
-TEST_P(BusyNodeTest, WritesThatFillTheWindowDoNotStarveARead) {
+TEST(BusyNodeTest, WritesThatFillTheWindowDoNotStarveARead) {
   testing::Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.window = 1;

@@ -40,7 +40,9 @@ TEST_F(ReadmissionTest, OnlyVotersOfThisConfigurationAnswerAndOnlyIfAsked) {
   EXPECT_FALSE(node_.disk.is_lost() || node_.disk.is_admitted());
 }
 
-TEST_F(ReadmissionTest, RemindersBackOffAndEndNoViewInFormat4) {
+using OldReadmissionTest = Protocol1Test;
+
+TEST_F(OldReadmissionTest, RemindersBackOffAndEndNoViewInFormat4) {
   Entry entry = Opening(1);
   entry.payload = Payload(WriteOpening(1, 1, /*has_new_disk=*/true));
   Apply(entry);
@@ -52,7 +54,7 @@ TEST_F(ReadmissionTest, RemindersBackOffAndEndNoViewInFormat4) {
   };
   EXPECT_TRUE(ends_next_view(kSecond));
   EXPECT_FALSE(ends_next_view(kSecond));
-  UseFormat4();
+  Upgrade();
   EXPECT_FALSE(ends_next_view(kSecond));
 }
 

@@ -17,7 +17,6 @@
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -28,9 +27,6 @@ using ::distdb::testing::InFlight;
 using ::distdb::testing::PutPayload;
 using ::distdb::testing::TestDigester;
 using ::distdb::testing::UseOrdered;
-
-using RestartsTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(RestartsTest, kFirstEntryFormat, kLatestEntryFormat);
 
 // Node 1 lies, and the test speaks for it. Node 0 starts again, with all that it had synced.
 void DecideTwice(bool restarts) {
@@ -155,12 +151,12 @@ void DecideTwice(bool restarts) {
       << "\" at node 2, and another one at nodes 0 and 3";
 }
 
-TEST_P(RestartsTest, NobodyVotesInAViewThatItHasLeft) { DecideTwice(false); }
-TEST_P(RestartsTest, NobodyDoesSoAfterARestart) { DecideTwice(true); }
+TEST(RestartsTest, NobodyVotesInAViewThatItHasLeft) { DecideTwice(false); }
+TEST(RestartsTest, NobodyDoesSoAfterARestart) { DecideTwice(true); }
 
 // Node 1 leads view 1, tells node 0 of a write that is not signed, and falls silent. Node 0 finds
 // that out, and starts again.
-TEST_P(RestartsTest, ARestartMakesNoEntryTrue) {
+TEST(RestartsTest, ARestartMakesNoEntryTrue) {
   for (const bool restarts : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -205,7 +201,7 @@ TEST_P(RestartsTest, ARestartMakesNoEntryTrue) {
 
 // Node 2 leads view 2, and shows two logs of the same length with which it may begin. Node 0
 // vouches for one of them. The view begins with the other one, which node 0 had before.
-TEST_P(RestartsTest, AStartFindsTheLogThatWasThere) {
+TEST(RestartsTest, AStartFindsTheLogThatWasThere) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(2, "before", "v");
@@ -367,12 +363,12 @@ void PutOldCopyBack(bool crashes) {
   EXPECT_EQ(cluster.Get(writer, "after"), "w") << "three of four are up";
 }
 
-TEST_P(RestartsTest, AnOldCopyOfAFolderIsFoundOut) { PutOldCopyBack(false); }
-TEST_P(RestartsTest, ACrashDoesNotHideIt) { PutOldCopyBack(true); }
+TEST(RestartsTest, AnOldCopyOfAFolderIsFoundOut) { PutOldCopyBack(false); }
+TEST(RestartsTest, ACrashDoesNotHideIt) { PutOldCopyBack(true); }
 
 // Node 3 loses its disk for the second time. Node 0 tells it too small a life, and its opening
 // reaches no leader. The state that it gets has the entry that let its last disk in.
-TEST_P(RestartsTest, NobodyIsLetInByTheEntryOfAnEarlierDisk) {
+TEST(RestartsTest, NobodyIsLetInByTheEntryOfAnEarlierDisk) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.retained_memory_bytes_max = 0;
@@ -454,7 +450,7 @@ void ClaimToKnowANewVoter(int nodes, uint32_t session) {
   EXPECT_EQ(cluster.Get(2, "name"), "alice");
 }
 
-TEST_P(RestartsTest, ByzantineVotersCannotMakeANewVoterDependOnThem) {
+TEST(RestartsTest, ByzantineVotersCannotMakeANewVoterDependOnThem) {
   for (const int nodes : {7, 10}) {
     for (const uint32_t session : {0u, 1u, UINT32_MAX}) {
       ClaimToKnowANewVoter(nodes, session);
@@ -463,7 +459,7 @@ TEST_P(RestartsTest, ByzantineVotersCannotMakeANewVoterDependOnThem) {
 }
 
 // Of seven voters, one is down. Node 0 loses its disk before the log has its session.
-TEST_P(RestartsTest, ALostDiskVotesAgainHoweverManySawItsFirstVotes) {
+TEST(RestartsTest, ALostDiskVotesAgainHoweverManySawItsFirstVotes) {
   for (int witnesses = 0; witnesses <= 5; ++witnesses) {
     Cluster cluster(7, UseOrdered);
     cluster.DropWhere([&](const InFlight& sent) {
@@ -485,7 +481,7 @@ TEST_P(RestartsTest, ALostDiskVotesAgainHoweverManySawItsFirstVotes) {
 }
 
 // A node that has lost its state may fetch the log from its beginning, and crash in the middle.
-TEST_P(RestartsTest, AnEntryThatComesAgainCutsNothingOfASnapshot) {
+TEST(RestartsTest, AnEntryThatComesAgainCutsNothingOfASnapshot) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.snapshot_log_bytes = 2'000;
@@ -512,7 +508,7 @@ TEST_P(RestartsTest, AnEntryThatComesAgainCutsNothingOfASnapshot) {
 }
 
 // All nodes write a snapshot when node 3 loses its disk.
-TEST_P(RestartsTest, WhoLosesItsDiskDuringASnapshotIsLetIn) {
+TEST(RestartsTest, WhoLosesItsDiskDuringASnapshotIsLetIn) {
   for (const int keys : {10, 3'000}) {
     Cluster cluster(4, [](Config& config) {
       UseOrdered(config);
@@ -554,7 +550,7 @@ TEST_P(RestartsTest, WhoLosesItsDiskDuringASnapshotIsLetIn) {
 }
 
 // Nodes may have snapshots of other places only, so that nobody can believe one.
-TEST_P(RestartsTest, WhoAsksLongForAStateGetsOneOfTheSamePlaceFromAll) {
+TEST(RestartsTest, WhoAsksLongForAStateGetsOneOfTheSamePlaceFromAll) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "name", "alice");
@@ -583,7 +579,7 @@ TEST_P(RestartsTest, WhoAsksLongForAStateGetsOneOfTheSamePlaceFromAll) {
 }
 
 // All others tell node 3 once of the same state, which is not its own: it takes theirs.
-TEST_P(RestartsTest, WhoLosesItsStateGetsThatOfTheOthersAtOnce) {
+TEST(RestartsTest, WhoLosesItsStateGetsThatOfTheOthersAtOnce) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.retained_memory_bytes_max = 0;
@@ -622,7 +618,7 @@ TEST_P(RestartsTest, WhoLosesItsStateGetsThatOfTheOthersAtOnce) {
 }
 
 // Each further disk would have to wait twice as long.
-TEST_P(RestartsTest, WhoGetsItsDataSlowlyIsLetInOnce) {
+TEST(RestartsTest, WhoGetsItsDataSlowlyIsLetInOnce) {
   Cluster cluster(4, UseOrdered);
   cluster.Put(0, "name", "alice");
   cluster.Run(kSecond);

@@ -21,7 +21,6 @@
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -32,11 +31,8 @@ using ::distdb::testing::InFlight;
 using ::distdb::testing::PutPayload;
 using ::distdb::testing::UseOrdered;
 
-using ViewsTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(ViewsTest, kFirstEntryFormat, kLatestEntryFormat);
-
 // Node 3, which does not lead, says "my log is this one, up to entry 2^40".
-TEST_P(ViewsTest, ASealOfSomebodyElseStopsNothing) {
+TEST(ViewsTest, ASealOfSomebodyElseStopsNothing) {
   for (const bool lies : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -65,7 +61,7 @@ TEST_P(ViewsTest, ASealOfSomebodyElseStopsNothing) {
 
 // Node 1 leads view 1, says with what it will begin one of its views in a far future, and falls
 // silent.
-TEST_P(ViewsTest, AChoiceForALaterViewHidesNoOther) {
+TEST(ViewsTest, AChoiceForALaterViewHidesNoOther) {
   for (const bool lies : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -111,7 +107,7 @@ void ClaimBeginning(Liar& liar, const Beginning& begun, const Place& base,
 
 // Node 2 leads view 2. It shows node 0 a log that nobody else has, and node 0 vouches for it. All
 // others go on to view 3. Node 2 says there that view 2 had begun, and how.
-TEST_P(ViewsTest, WhoVouchesForALogKeepsIt) {
+TEST(ViewsTest, WhoVouchesForALogKeepsIt) {
   for (const bool lies : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -174,7 +170,7 @@ TEST_P(ViewsTest, WhoVouchesForALogKeepsIt) {
 
 // The same, where node 0 has that log no more. It may have started again, or have vouched for many
 // others since.
-TEST_P(ViewsTest, ALogThatALiarAloneHasStopsNoView) {
+TEST(ViewsTest, ALogThatALiarAloneHasStopsNoView) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "v");
@@ -201,7 +197,7 @@ TEST_P(ViewsTest, ALogThatALiarAloneHasStopsNoView) {
 }
 
 // Readiness, and etcd's clients that require a leader, go by what Leads() says.
-TEST_P(ViewsTest, AVoterAloneInALaterViewKnowsTheLeaderThatServesIt) {
+TEST(ViewsTest, AVoterAloneInALaterViewKnowsTheLeaderThatServesIt) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   const auto known_at = [&](int node) {
@@ -232,7 +228,7 @@ TEST_P(ViewsTest, AVoterAloneInALaterViewKnowsTheLeaderThatServesIt) {
 
 // Of seven nodes 1 and 2 lie. Nodes 0, 3 and 4 accept an entry in view 1, and are about to lock it
 // when node 4 leaves the view.
-TEST_P(ViewsTest, NobodyLocksInAViewThatItHasLeft) {
+TEST(ViewsTest, NobodyLocksInAViewThatItHasLeft) {
   for (const bool restarts : {false, true}) {
     Cluster cluster(7, UseOrdered);
     cluster.Run(kSecond);
@@ -332,7 +328,7 @@ TEST_P(ViewsTest, NobodyLocksInAViewThatItHasLeft) {
 
 // Of seven nodes 1 and 2 lie, and node 1 leads. Node 6 has an entry that three correct nodes lock.
 // Then it fetches another log, which the liars say that they have locked.
-TEST_P(ViewsTest, LocksCountForNoOtherLog) {
+TEST(ViewsTest, LocksCountForNoOtherLog) {
   Cluster cluster(7, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "v");
@@ -379,7 +375,7 @@ TEST_P(ViewsTest, LocksCountForNoOtherLog) {
 
 // Of six nodes node 1 lies, and leads view 1. Nodes 0, 2 and 3 get one entry, and decide it. Nodes
 // 4 and 5 get another one. Node 4 takes over the state of the others, which ends with that entry.
-TEST_P(ViewsTest, WhoWasLiedToDoesNotCallThatDecided) {
+TEST(ViewsTest, WhoWasLiedToDoesNotCallThatDecided) {
   for (const bool has_state : {false, true}) {
     Cluster cluster(6, [](Config& config) {
       UseOrdered(config);
@@ -420,7 +416,7 @@ TEST_P(ViewsTest, WhoWasLiedToDoesNotCallThatDecided) {
 
 // Node 2 leads view 2, and begins it with two logs. Nodes 0 and 1 accept the first one, so that it
 // is decided. Node 1 begins a snapshot as it begins the view, and starts again.
-TEST_P(ViewsTest, ASnapshotForgetsNoVote) {
+TEST(ViewsTest, ASnapshotForgetsNoVote) {
   for (const bool restarts : {false, true}) {
     Cluster cluster(4, [](Config& config) {
       UseOrdered(config);
@@ -505,7 +501,7 @@ TEST_P(ViewsTest, ASnapshotForgetsNoVote) {
 }
 
 // Node 1 leads. It signs a log that never ends, and sends node 0 as much of that as it asks for.
-TEST_P(ViewsTest, NobodyFetchesALogWithoutEnd) {
+TEST(ViewsTest, NobodyFetchesALogWithoutEnd) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "v");
@@ -546,7 +542,7 @@ TEST_P(ViewsTest, NobodyFetchesALogWithoutEnd) {
 }
 
 // Node 2 leads view 2, and has forgotten what the others still know of the log. Node 3 lies.
-TEST_P(ViewsTest, WhoHasForgottenMoreLooksLikeNoLiar) {
+TEST(ViewsTest, WhoHasForgottenMoreLooksLikeNoLiar) {
   for (const bool lies : {false, true}) {
     Cluster cluster(4, [](Config& config) {
       UseOrdered(config);

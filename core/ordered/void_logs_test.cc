@@ -17,7 +17,6 @@
 #include "core/ordered/recovery.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {
@@ -27,12 +26,9 @@ using ::distdb::testing::Cluster;
 using ::distdb::testing::InFlight;
 using ::distdb::testing::UseOrdered;
 
-using VoidLogsTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(VoidLogsTest, kFirstEntryFormat, kLatestEntryFormat);
-
 // Node 0 has answered a write, and nobody else knows that it is decided. Node 2 begins view 2 with
 // it, as it has to. Then it signs a log without that write, while the disks of the others are busy.
-TEST_P(VoidLogsTest, ALeaderCannotTakeBackTheLogWithWhichItBegan) {
+TEST(VoidLogsTest, ALeaderCannotTakeBackTheLogWithWhichItBegan) {
   for (const bool restarts : {false, true}) {
     Cluster cluster(4, UseOrdered);
     cluster.Run(kSecond);
@@ -108,7 +104,7 @@ TEST_P(VoidLogsTest, ALeaderCannotTakeBackTheLogWithWhichItBegan) {
 
 // Node 2 leads view 2, and shows node 3 another log than nodes 0 and 1. Node 3 vouches for its log,
 // and takes over the state that the others have decided. Only then does its view begin.
-TEST_P(VoidLogsTest, ALogThatHasLostIsNotPutBehindTheDecidedOne) {
+TEST(VoidLogsTest, ALogThatHasLostIsNotPutBehindTheDecidedOne) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.snapshot_log_bytes = 20'000;
@@ -176,7 +172,7 @@ TEST_P(VoidLogsTest, ALogThatHasLostIsNotPutBehindTheDecidedOne) {
 
 // Node 1 leads. It sends node 3 a write at a later place than the others. Node 3 takes over their
 // state, which has that write, and starts again. The records of its own log are still there.
-TEST_P(VoidLogsTest, AStartPutsNoVoidEntryBehindASnapshot) {
+TEST(VoidLogsTest, AStartPutsNoVoidEntryBehindASnapshot) {
   Cluster cluster(4, [](Config& config) {
     UseOrdered(config);
     config.snapshot_log_bytes = 20'000;
@@ -207,12 +203,9 @@ TEST_P(VoidLogsTest, AStartPutsNoVoidEntryBehindASnapshot) {
   EXPECT_EQ(LastPlaceAt(cluster, 3), decided) << "or the write comes twice";
 }
 
-using CommonPrefixTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(CommonPrefixTest, kFirstEntryFormat, kLatestEntryFormat);
-
 // Node 1 leads and equivocates. Node 3 votes for x, k with one seal, which commits x. It replaces k
 // by committed entries and restarts. It must not then vote for a log without x.
-TEST_P(CommonPrefixTest, AVoteForTheCommonPrefixSurvivesTruncationAndRestart) {
+TEST(CommonPrefixTest, AVoteForTheCommonPrefixSurvivesTruncationAndRestart) {
   Cluster cluster(4, UseOrdered);
   cluster.Run(kSecond);
   cluster.Put(0, "before", "v");

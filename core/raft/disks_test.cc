@@ -4,7 +4,6 @@
 
 #include "core/raft/engine.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
@@ -13,7 +12,7 @@ namespace {
 using ::distdb::testing::Cluster;
 using ::distdb::testing::UseRaft;
 
-class DisksTest : public testing::FormatTest {
+class DisksTest : public ::testing::Test {
  protected:
   DisksTest() : cluster_(3, UseRaft) {}
 
@@ -43,9 +42,8 @@ class DisksTest : public testing::FormatTest {
 
   Cluster cluster_;
 };
-DISTDB_TEST_IN_FORMATS(DisksTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_P(DisksTest, ANewClusterBeginsOnceAllAreUp) {
+TEST_F(DisksTest, ANewClusterBeginsOnceAllAreUp) {
   cluster_.Crash(2);
   cluster_.Run();
   EXPECT_EQ(Leader(), -1);
@@ -54,7 +52,7 @@ TEST_P(DisksTest, ANewClusterBeginsOnceAllAreUp) {
   EXPECT_NE(Leader(), -1);
 }
 
-TEST_P(DisksTest, WhoComesLateFindsAClusterThatLetsItIn) {
+TEST_F(DisksTest, WhoComesLateFindsAClusterThatLetsItIn) {
   // Node 2 hears nobody until the others have a leader.
   cluster_.DropWhere([](const testing::InFlight& sent) {
     return sent.to == 2 && sent.message.kind != MessageKind::kPreVote;
@@ -67,11 +65,8 @@ TEST_P(DisksTest, WhoComesLateFindsAClusterThatLetsItIn) {
   EXPECT_TRUE(CanWrite(2));
 }
 
-using NewDiskTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(NewDiskTest, kFirstEntryFormat, kLatestEntryFormat);
-
 // Else node 1 would follow it into a new term, and could not let it in again.
-TEST_P(NewDiskTest, NobodyStandsBeforeItsDiskSaysThatItTakesPart) {
+TEST(NewDiskTest, NobodyStandsBeforeItsDiskSaysThatItTakesPart) {
   Cluster cluster(2, UseRaft);
   // What node 1 asks is lost, so that node 0 would be the first to stand.
   cluster.DropWhere([](const testing::InFlight& sent) {
@@ -91,7 +86,7 @@ TEST_P(NewDiskTest, NobodyStandsBeforeItsDiskSaysThatItTakesPart) {
 }
 
 // Its disk and its log are whole.
-TEST_P(DisksTest, WhoHoldsSomethingElseThanTheOthersFindsThatOut) {
+TEST_F(DisksTest, WhoHoldsSomethingElseThanTheOthersFindsThatOut) {
   ASSERT_TRUE(CanWrite(0));
   const_cast<Store&>(cluster_.replica(2).store())
       .Put("other", {.seq = Seq(1)}, "rotten");
@@ -107,7 +102,7 @@ TEST_P(DisksTest, WhoHoldsSomethingElseThanTheOthersFindsThatOut) {
   }
 }
 
-TEST_P(DisksTest, WithAnEmptyDiskANodeNeitherVotesNorCounts) {
+TEST_F(DisksTest, WithAnEmptyDiskANodeNeitherVotesNorCounts) {
   ASSERT_TRUE(CanWrite(0));
   const int leader = Leader();
   const int lost = (leader + 1) % 3;
@@ -124,7 +119,7 @@ TEST_P(DisksTest, WithAnEmptyDiskANodeNeitherVotesNorCounts) {
   EXPECT_TRUE(CanWrite(leader));
 }
 
-TEST_P(DisksTest, ALeaderTellsTheOthersWhoseWordDoesNotCount) {
+TEST_F(DisksTest, ALeaderTellsTheOthersWhoseWordDoesNotCount) {
   ASSERT_TRUE(CanWrite(0));
   const int lost = (Leader() + 1) % 3;
   const int other = (Leader() + 2) % 3;
@@ -143,7 +138,7 @@ TEST_P(DisksTest, ALeaderTellsTheOthersWhoseWordDoesNotCount) {
   EXPECT_TRUE(EngineOf(other).Counts(NodeId(lost)));
 }
 
-TEST_P(DisksTest, OnceTheOthersHaveLetItInItCountsAgain) {
+TEST_F(DisksTest, OnceTheOthersHaveLetItInItCountsAgain) {
   ASSERT_TRUE(CanWrite(0));
   for (int round = 0; round < 3; ++round) {
     const int lost = Leader();
@@ -165,7 +160,7 @@ TEST_P(DisksTest, OnceTheOthersHaveLetItInItCountsAgain) {
 }
 
 // Somebody puts an old copy of its folder back.
-TEST_P(DisksTest, WithACopyFromBeforeAnotherDiskANodeIsLetInAgain) {
+TEST_F(DisksTest, WithACopyFromBeforeAnotherDiskANodeIsLetInAgain) {
   ASSERT_TRUE(CanWrite(0));
   const int lost = (Leader() + 1) % 3;
   const std::vector<Record> copy = cluster_.disk(lost);
@@ -182,7 +177,7 @@ TEST_P(DisksTest, WithACopyFromBeforeAnotherDiskANodeIsLetInAgain) {
 }
 
 // The leader goes on, and knows what that node had.
-TEST_P(DisksTest, WithAnOlderCopyANodeIsToldSoAndLetInAgain) {
+TEST_F(DisksTest, WithAnOlderCopyANodeIsToldSoAndLetInAgain) {
   ASSERT_TRUE(CanWrite(0));
   const int leader = Leader();
   const int old = (leader + 1) % 3;

@@ -559,7 +559,7 @@ void Engine::NoteStateBytes(size_t bytes) {
       std::clamp(recovered_index_, entries.base(), entries.last()),
       entries.last());
   const uint32_t format =
-      node_.members().applied().NextFormat(node_.config.entry_format);
+      node_.members().applied().NextFormat(FirstEntryFormat(node_.config));
   node_.wal.snapshots().NoteState(
       bytes, in_memory > node_.config.retained_memory_bytes_max,
       format >= kEntryFormat4);

@@ -14,7 +14,6 @@
 #include "core/sequence/log.h"
 #include "core/store/value_factory.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
@@ -22,9 +21,6 @@ namespace {
 
 using ::distdb::testing::Cluster;
 using ::distdb::testing::UseRaft;
-
-using RaftEngineTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(RaftEngineTest, kFirstEntryFormat, kLatestEntryFormat);
 
 Cluster MakeCluster(int nodes) { return Cluster(nodes, UseRaft); }
 
@@ -52,7 +48,7 @@ Request GetOf(const std::string& key, uint64_t request) {
           .command = Get{.key = key}};
 }
 
-TEST_P(RaftEngineTest, NumbersBeyondTheirLimitsAreMalformed) {
+TEST(RaftEngineTest, NumbersBeyondTheirLimitsAreMalformed) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -78,15 +74,14 @@ TEST_P(RaftEngineTest, NumbersBeyondTheirLimitsAreMalformed) {
             messages.size());
 }
 
-TEST_P(RaftEngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
+TEST(RaftEngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
   Cluster cluster(3, [](Config& config) {
     UseRaft(config);
     config.snapshot_log_bytes = config.retained_memory_bytes_max = 100'000;
   });
   cluster.Run(5 * kSecond);
-  // From format 4 on, a snapshot only names longer values, and so is worth taking.
-  const size_t value_bytes =
-      GetParam() >= kEntryFormat4 ? kStoredBytesMin - 1 : 4'000;
+  // A snapshot only names longer values, and so is worth taking.
+  const size_t value_bytes = kStoredBytesMin - 1;
   const uint64_t keys = 200'000 / value_bytes;
   for (uint64_t i = 1; i <= keys; ++i) {
     const etcd::Put put{absl::StrCat("k", i), std::string(value_bytes, 'v')};
@@ -105,7 +100,7 @@ TEST_P(RaftEngineTest, ARestartOfAllTakesNoSnapshotThatWouldFreeNothing) {
   }
 }
 
-TEST_P(RaftEngineTest, AnUnreadableEntryIsCompactedOnlyOnceASnapshotCoversIt) {
+TEST(RaftEngineTest, AnUnreadableEntryIsCompactedOnlyOnceASnapshotCoversIt) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   cluster.Crash(2);
@@ -125,7 +120,7 @@ TEST_P(RaftEngineTest, AnUnreadableEntryIsCompactedOnlyOnceASnapshotCoversIt) {
   EXPECT_GT(log.base(), base);
 }
 
-TEST_P(RaftEngineTest, OneNodeIsElected) {
+TEST(RaftEngineTest, OneNodeIsElected) {
   for (int nodes = 1; nodes <= 7; ++nodes) {
     Cluster cluster = MakeCluster(nodes);
     cluster.Run(5 * kSecond);
@@ -133,7 +128,7 @@ TEST_P(RaftEngineTest, OneNodeIsElected) {
   }
 }
 
-TEST_P(RaftEngineTest, WhatAnyNodeWritesIsEverywhere) {
+TEST(RaftEngineTest, WhatAnyNodeWritesIsEverywhere) {
   Cluster cluster = MakeCluster(3);
   for (int node = 0; node < 3; ++node) {
     cluster.Put(node, absl::StrCat("k", node), absl::StrCat("v", node));
@@ -147,7 +142,7 @@ TEST_P(RaftEngineTest, WhatAnyNodeWritesIsEverywhere) {
   }
 }
 
-TEST_P(RaftEngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
+TEST(RaftEngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -171,7 +166,7 @@ TEST_P(RaftEngineTest, AnEntryIsNotSentAgainWhileItIsOnItsWay) {
   EXPECT_GT(sent, 1);
 }
 
-TEST_P(RaftEngineTest, ALostProposalIsRetriedThoughTheLeadersLinkStaysBusy) {
+TEST(RaftEngineTest, ALostProposalIsRetriedThoughTheLeadersLinkStaysBusy) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -191,7 +186,7 @@ TEST_P(RaftEngineTest, ALostProposalIsRetriedThoughTheLeadersLinkStaysBusy) {
 }
 
 // Of the entries for one node that is far behind, each seventh is lost.
-TEST_P(RaftEngineTest, AGapDoesNotCostAllThatANodeLacks) {
+TEST(RaftEngineTest, AGapDoesNotCostAllThatANodeLacks) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -215,7 +210,7 @@ TEST_P(RaftEngineTest, AGapDoesNotCostAllThatANodeLacks) {
 }
 
 // As long as an entry stays, so does the file of the log that has it.
-TEST_P(RaftEngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
+TEST(RaftEngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
   for (const int nodes : {1, 3}) {
     Cluster cluster = MakeCluster(nodes);
     cluster.Run();
@@ -240,7 +235,7 @@ TEST_P(RaftEngineTest, WhatAllNodesHaveIsForgottenAlsoWhenTheLeaderIsTheLast) {
 }
 
 // Until then a burst of large writes would take twice its memory.
-TEST_P(RaftEngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
+TEST(RaftEngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
   Cluster cluster = MakeCluster(1);
   cluster.Run();
   cluster.Put(0, "name", std::string(1 << 20, 'v'));
@@ -249,7 +244,7 @@ TEST_P(RaftEngineTest, ASoleNodeForgetsAppliedEntriesBeforeItsNextHeartbeat) {
   EXPECT_EQ(cluster.replica(0).Memory().retained_payloads, 0u);
 }
 
-TEST_P(RaftEngineTest, WritesGoOnWithoutTheLeader) {
+TEST(RaftEngineTest, WritesGoOnWithoutTheLeader) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -265,7 +260,7 @@ TEST_P(RaftEngineTest, WritesGoOnWithoutTheLeader) {
   EXPECT_EQ(cluster.Get(leader, "name"), "bob");
 }
 
-TEST_P(RaftEngineTest, NothingIsWrittenWithoutAMajority) {
+TEST(RaftEngineTest, NothingIsWrittenWithoutAMajority) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   cluster.Crash(1);
@@ -279,7 +274,7 @@ TEST_P(RaftEngineTest, NothingIsWrittenWithoutAMajority) {
   EXPECT_EQ(cluster.Get(0, "name"), "alice");
 }
 
-TEST_P(RaftEngineTest, AReadAtAnyNodeWaitsForTheWordOfAMajority) {
+TEST(RaftEngineTest, AReadAtAnyNodeWaitsForTheWordOfAMajority) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -296,7 +291,7 @@ TEST_P(RaftEngineTest, AReadAtAnyNodeWaitsForTheWordOfAMajority) {
 }
 
 // The leader is far away, and then there is none: that is asked again sooner.
-TEST_P(RaftEngineTest, AWaitThatBecomesShorterEndsAtOnce) {
+TEST(RaftEngineTest, AWaitThatBecomesShorterEndsAtOnce) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -318,7 +313,7 @@ TEST_P(RaftEngineTest, AWaitThatBecomesShorterEndsAtOnce) {
   EXPECT_EQ(cluster.replies(asked).back().entries.size(), 1u);
 }
 
-TEST_P(RaftEngineTest, AStaleReadAsksNobody) {
+TEST(RaftEngineTest, AStaleReadAsksNobody) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -341,7 +336,7 @@ void LetLeadInVain(Cluster& cluster, int leader, int full, int between) {
   });
 }
 
-TEST_P(RaftEngineTest, ALeaderThatCanCommitNothingIsReplaced) {
+TEST(RaftEngineTest, ALeaderThatCanCommitNothingIsReplaced) {
   Cluster cluster = MakeCluster(5);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -359,7 +354,7 @@ TEST_P(RaftEngineTest, ALeaderThatCanCommitNothingIsReplaced) {
 
 // Clients try again. So now and then the leader speaks while a disk is busy with what it has
 // sent last.
-TEST_P(RaftEngineTest, NewWritesKeepNoLeaderThatCanCommitNothing) {
+TEST(RaftEngineTest, NewWritesKeepNoLeaderThatCanCommitNothing) {
   Cluster cluster = MakeCluster(5);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -380,7 +375,7 @@ TEST_P(RaftEngineTest, NewWritesKeepNoLeaderThatCanCommitNothing) {
   EXPECT_EQ(cluster.Get((leader + 3) % 5, "name"), "alice");
 }
 
-TEST_P(RaftEngineTest, WhereNobodyCouldCommitTheLeaderStays) {
+TEST(RaftEngineTest, WhereNobodyCouldCommitTheLeaderStays) {
   Cluster cluster = MakeCluster(5);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -399,7 +394,7 @@ TEST_P(RaftEngineTest, WhereNobodyCouldCommitTheLeaderStays) {
 }
 
 // Its link stays open, as where a process stands still.
-TEST_P(RaftEngineTest, WhoLedInVainIsNoLeaderOnceItIsSilent) {
+TEST(RaftEngineTest, WhoLedInVainIsNoLeaderOnceItIsSilent) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -416,7 +411,7 @@ TEST_P(RaftEngineTest, WhoLedInVainIsNoLeaderOnceItIsSilent) {
   EXPECT_FALSE(EngineOf(cluster, other).leader().has_value());
 }
 
-TEST_P(RaftEngineTest, ALeaderThatMakesRoomTakesNothingNew) {
+TEST(RaftEngineTest, ALeaderThatMakesRoomTakesNothingNew) {
   Cluster cluster(3, [](Config& config) {
     UseRaft(config);
     config.snapshot_log_bytes = 2'000;
@@ -443,7 +438,7 @@ TEST_P(RaftEngineTest, ALeaderThatMakesRoomTakesNothingNew) {
 }
 
 // That had another number in mind, as its log ended with what is void now.
-TEST_P(RaftEngineTest, WhatAnEarlierProcessAsksLateShutsNobodyOut) {
+TEST(RaftEngineTest, WhatAnEarlierProcessAsksLateShutsNobodyOut) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run(5 * kSecond);
@@ -473,7 +468,7 @@ void PretendFull(Cluster& cluster, int leader) {
   });
 }
 
-TEST_P(RaftEngineTest, WhereOthersHaveRoomOneOfThemLeads) {
+TEST(RaftEngineTest, WhereOthersHaveRoomOneOfThemLeads) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -488,7 +483,7 @@ TEST_P(RaftEngineTest, WhereOthersHaveRoomOneOfThemLeads) {
   EXPECT_LE(EngineOf(cluster, leader).term(), term + 2) << "and stays";
 }
 
-TEST_P(RaftEngineTest, WhereNobodyHasRoomTheLeaderStays) {
+TEST(RaftEngineTest, WhereNobodyHasRoomTheLeaderStays) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -504,7 +499,7 @@ TEST_P(RaftEngineTest, WhereNobodyHasRoomTheLeaderStays) {
 
 // Equal disks with the same data fill up at the same time. Nobody else could be
 // elected then: a vote has to be on disk.
-TEST_P(RaftEngineTest, ReadsGoOnWhileAllDisksAreFull) {
+TEST(RaftEngineTest, ReadsGoOnWhileAllDisksAreFull) {
   Cluster cluster = MakeCluster(3);
   cluster.Put(0, "name", "alice");
   cluster.Run();
@@ -524,7 +519,7 @@ TEST_P(RaftEngineTest, ReadsGoOnWhileAllDisksAreFull) {
 }
 
 // Its disk is full: it hears what is committed, and can apply none of it.
-TEST_P(RaftEngineTest, AReadThatWaitsForLongTakesNoMoreMemory) {
+TEST(RaftEngineTest, AReadThatWaitsForLongTakesNoMoreMemory) {
   Cluster cluster = MakeCluster(3);
   cluster.Run(5 * kSecond);
   const int leader = LeaderOf(cluster);
@@ -550,7 +545,7 @@ TEST_P(RaftEngineTest, AReadThatWaitsForLongTakesNoMoreMemory) {
 }
 
 // As on a machine that has too much to do.
-TEST_P(RaftEngineTest, WhoIsLateAtEachTickIsElectedAndGivesUp) {
+TEST(RaftEngineTest, WhoIsLateAtEachTickIsElectedAndGivesUp) {
   Cluster cluster = MakeCluster(3);
   Time now = cluster.now();
   const auto tick_late = [&](int node) {
@@ -566,7 +561,7 @@ TEST_P(RaftEngineTest, WhoIsLateAtEachTickIsElectedAndGivesUp) {
   EXPECT_NE(EngineOf(cluster, leader).role(), Role::kLeader);
 }
 
-TEST_P(RaftEngineTest, WhoGivesUpItsLeaderTooEarlyWaitsLonger) {
+TEST(RaftEngineTest, WhoGivesUpItsLeaderTooEarlyWaitsLonger) {
   Cluster cluster(3, [](Config& config) {
     UseRaft(config);
     config.raft = {.election_timeout = 10 * kMillisecond,
@@ -595,7 +590,7 @@ TEST_P(RaftEngineTest, WhoGivesUpItsLeaderTooEarlyWaitsLonger) {
   EXPECT_EQ(asked, 0);
 }
 
-TEST_P(RaftEngineTest, ALeaderWhoseAnswersAreOnlyLateIsKeptInTheEnd) {
+TEST(RaftEngineTest, ALeaderWhoseAnswersAreOnlyLateIsKeptInTheEnd) {
   constexpr Duration kTimeout = 10 * kMillisecond;
   for (const int nodes : {2, 3, 5}) {
     Cluster cluster(nodes, [](Config& config) {

@@ -11,18 +11,13 @@
 #include "core/raft/engine.h"
 #include "core/raft/test_util.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
 namespace {
 
 using ::distdb::testing::Cluster;
-using ::distdb::testing::UseMode;
 using ::distdb::testing::UseRaft;
-
-using LeasesTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(LeasesTest, kFirstEntryFormat, kLatestEntryFormat);
 
 void Ask(Cluster& cluster, int node, const etcd::Request& request) {
   cluster.Step(
@@ -40,7 +35,7 @@ void TakeLock(Cluster& cluster, int node, int64_t ttl) {
 
 // core/etcd/apply.h: a lease lives on for five seconds after its leader has changed, "so that
 // it can be kept alive".
-TEST_P(LeasesTest, ALeaseCanBeKeptAliveAfterANewLeaderHasCome) {
+TEST(LeasesTest, ALeaseCanBeKeptAliveAfterANewLeaderHasCome) {
   Cluster cluster(3, UseRaft);
   cluster.Run(2 * kSecond);
   const auto ask = [&](const etcd::Request& request) {
@@ -79,7 +74,7 @@ TEST_P(LeasesTest, ALeaseCanBeKeptAliveAfterANewLeaderHasCome) {
 
 // The same five seconds. What an earlier leader wanted to write to end leases is handed to
 // the next one, which writes it at once.
-TEST_P(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
+TEST(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
   Cluster cluster(3, UseRaft);
   cluster.Run(2 * kSecond);
   const int old = LeaderOf(cluster);
@@ -115,7 +110,7 @@ TEST_P(LeasesTest, AnEarlierLeaderEndsNoLeasesThroughTheNextOne) {
 // next, the old request reaches it before its own one to extend the leases has a place.
 void OutliveATimeWithoutLeader(Mode mode, int restarted) {
   SCOPED_TRACE(restarted);
-  Cluster cluster(4, [mode](Config& config) { UseMode(mode, config); });
+  Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
   cluster.Run(2 * kSecond);
   for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
   cluster.Run(10 * kSecond);
@@ -144,7 +139,7 @@ void OutliveATimeWithoutLeader(Mode mode, int restarted) {
   EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
 }
 
-TEST_P(LeasesTest, AnEarlierLeadersRequestDoesNotOvertakeTheExtension) {
+TEST(LeasesTest, AnEarlierLeadersRequestDoesNotOvertakeTheExtension) {
   for (int restarted = 0; restarted < 3; ++restarted) {
     OutliveATimeWithoutLeader(Mode::kRaft, restarted);
     OutliveATimeWithoutLeader(Mode::kOrdered, restarted);
@@ -155,7 +150,7 @@ TEST_P(LeasesTest, AnEarlierLeadersRequestDoesNotOvertakeTheExtension) {
 // wait meanwhile, as they do for a process that is stopped.
 void OutliveAStandstill(Mode mode, Duration standstill) {
   SCOPED_TRACE(standstill / kSecond);
-  Cluster cluster(4, [mode](Config& config) { UseMode(mode, config); });
+  Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
   cluster.Run(2 * kSecond);
   for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
   cluster.Run(10 * kSecond);
@@ -174,14 +169,14 @@ void OutliveAStandstill(Mode mode, Duration standstill) {
   EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
 }
 
-TEST_P(LeasesTest, ALeaderThatIsCutOffEndsNone) {
+TEST(LeasesTest, ALeaderThatIsCutOffEndsNone) {
   for (Duration time = 4 * kSecond; time <= 20 * kSecond; time += 2 * kSecond) {
     OutliveAStandstill(Mode::kRaft, time);
     OutliveAStandstill(Mode::kOrdered, time);
   }
 }
 
-TEST_P(LeasesTest, TheyEndWhereEachWriteIsSlow) {
+TEST(LeasesTest, TheyEndWhereEachWriteIsSlow) {
   Cluster cluster(1, [](Config& config) {
     UseRaft(config);
     config.raft.election_timeout = 500 * kMillisecond;
@@ -199,7 +194,7 @@ TEST_P(LeasesTest, TheyEndWhereEachWriteIsSlow) {
 }
 
 void GrantTheFirstLeaseLate(Mode mode) {
-  Cluster cluster(4, [mode](Config& config) { UseMode(mode, config); });
+  Cluster cluster(4, [mode](Config& config) { config.mode = mode; });
   cluster.Run(2 * kSecond);
   for (int node = 0; node < 4; ++node) cluster.Step(node, LetLead{NodeId(3)});
   cluster.Run(10 * kSecond);
@@ -210,7 +205,7 @@ void GrantTheFirstLeaseLate(Mode mode) {
   EXPECT_EQ(cluster.Get(0, "lock"), "(nil)");
 }
 
-TEST_P(LeasesTest, TheFirstLeaseUnderAnOldLeaderEndsOnTime) {
+TEST(LeasesTest, TheFirstLeaseUnderAnOldLeaderEndsOnTime) {
   GrantTheFirstLeaseLate(Mode::kRaft);
   GrantTheFirstLeaseLate(Mode::kOrdered);
 }

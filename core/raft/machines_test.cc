@@ -16,7 +16,6 @@
 #include "core/replica.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
@@ -24,16 +23,12 @@ namespace {
 
 using ::distdb::testing::ChangingCluster;
 using ::distdb::testing::Cluster;
-using ::distdb::testing::TestedFormat;
 using ::distdb::testing::UseRaft;
-
-using MachinesTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(MachinesTest, kFirstEntryFormat, kLatestEntryFormat);
 
 // The leader tells a node with an old copy of its folder that it has less than it had
 // said. The first of these DENIED are lost or late, and the node's session opens before one
 // comes.
-TEST_P(MachinesTest, WhoIsToldLateThatItsDiskIsOldIsStillLetInAgain) {
+TEST(MachinesTest, WhoIsToldLateThatItsDiskIsOldIsStillLetInAgain) {
   Cluster cluster(3, UseRaft);
   const auto put = [&](int node) {
     cluster.Put(node, "name", "alice");
@@ -67,9 +62,9 @@ TEST_P(MachinesTest, WhoIsToldLateThatItsDiskIsOldIsStillLetInAgain) {
 }
 
 // `members remove` of the node that leads works, as it hands over. `replace --yes` does not.
-TEST_P(MachinesTest, AnotherMachineTakesThePlaceOfTheOneThatLeads) {
+TEST(MachinesTest, AnotherMachineTakesThePlaceOfTheOneThatLeads) {
   for (const bool leads : {false, true}) {
-    ChangingCluster group(Mode::kRaft, 4, TestedFormat());
+    ChangingCluster group(Mode::kRaft, 4);
     Cluster& cluster = group.cluster();
     cluster.Run();
     const int leader = group.Leader();
@@ -96,9 +91,8 @@ TEST_P(MachinesTest, AnotherMachineTakesThePlaceOfTheOneThatLeads) {
 // A machine comes when the largest number of the first list has gone, is sent a snapshot of
 // before the first change, and starts again. From then on it has another session of that
 // number than all others: a snapshot writes as many as its own files name.
-TEST_P(MachinesTest,
-       AMachineThatHasComeLaterKnowsAllSessionsAlsoAfterARestart) {
-  ChangingCluster group(Mode::kRaft, 4, TestedFormat());
+TEST(MachinesTest, AMachineThatHasComeLaterKnowsAllSessionsAlsoAfterARestart) {
+  ChangingCluster group(Mode::kRaft, 4);
   Cluster& cluster = group.cluster();
   cluster.Run();
   for (int round = 0; round < 2; ++round) {
@@ -189,8 +183,8 @@ class OldMachine {
   std::unique_ptr<Replica> replica_;
 };
 
-TEST_P(MachinesTest, AReplacedMachineAndTheNewOneHaveOneVote) {
-  ChangingCluster group(Mode::kRaft, 5, TestedFormat());
+TEST(MachinesTest, AReplacedMachineAndTheNewOneHaveOneVote) {
+  ChangingCluster group(Mode::kRaft, 5);
   Cluster& cluster = group.cluster();
   cluster.Run();
   ASSERT_TRUE(group.CanWrite(0));
@@ -258,9 +252,9 @@ TEST_P(MachinesTest, AReplacedMachineAndTheNewOneHaveOneVote) {
 }
 
 // A leader that is to go always wants the same node to lead next, also where that cannot.
-TEST_P(MachinesTest, WhoIsToGoHandsOverToOneThatCanLead) {
+TEST(MachinesTest, WhoIsToGoHandsOverToOneThatCanLead) {
   for (const bool is_full : {false, true}) {
-    ChangingCluster group(Mode::kRaft, 4, TestedFormat());
+    ChangingCluster group(Mode::kRaft, 4);
     Cluster& cluster = group.cluster();
     cluster.Run();
     ASSERT_TRUE(group.CanWrite(0));

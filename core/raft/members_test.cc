@@ -10,7 +10,7 @@
 #include "core/event.h"
 #include "core/modes.h"
 #include "core/testing/changing_cluster.h"
-#include "core/testing/formats.h"
+#include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
@@ -18,14 +18,10 @@ namespace {
 
 using ::distdb::testing::ChangingCluster;
 using ::distdb::testing::Cluster;
-using ::distdb::testing::TestedFormat;
 using ::distdb::testing::UseRaft;
 
-using MembersTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(MembersTest, kFirstEntryFormat, kLatestEntryFormat);
-
-TEST_P(MembersTest, OneNodeBecomesThreeAndThenFive) {
-  ChangingCluster group(Mode::kRaft, 1, TestedFormat());
+TEST(MembersTest, OneNodeBecomesThreeAndThenFive) {
+  ChangingCluster group(Mode::kRaft, 1);
   Cluster& cluster = group.cluster();
   for (int i = 0; i < 40; ++i) {
     ASSERT_TRUE(group.CanWrite(0, absl::StrCat("k", i)));
@@ -47,9 +43,9 @@ TEST_P(MembersTest, OneNodeBecomesThreeAndThenFive) {
   EXPECT_FALSE(group.CanWrite(4)) << "two of five decide nothing";
 }
 
-TEST_P(MembersTest, AMachineComesThoughWritesNeverPause) {
+TEST(MembersTest, AMachineComesThoughWritesNeverPause) {
   for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
-    ChangingCluster group(mode, mode == Mode::kRaft ? 1 : 4, TestedFormat());
+    ChangingCluster group(mode, mode == Mode::kRaft ? 1 : 4);
     Cluster& cluster = group.cluster();
     cluster.Run(2 * kSecond);
     group.Add(0, 5);
@@ -62,8 +58,8 @@ TEST_P(MembersTest, AMachineComesThoughWritesNeverPause) {
   }
 }
 
-TEST_P(MembersTest, WhoNeverComesHoldsNobodyUp) {
-  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
+TEST(MembersTest, WhoNeverComesHoldsNobodyUp) {
+  ChangingCluster group(Mode::kRaft, 3);
   group.Add(0, 3);
   group.cluster().Run();
   EXPECT_FALSE(group.ListOf(0).voters.Contains(NodeId(3)));
@@ -74,8 +70,8 @@ TEST_P(MembersTest, WhoNeverComesHoldsNobodyUp) {
   EXPECT_EQ(group.ListOf(1).All(), NodeSet::FirstN(3));
 }
 
-TEST_P(MembersTest, ALeaderHandsOverBeforeItGoes) {
-  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
+TEST(MembersTest, ALeaderHandsOverBeforeItGoes) {
+  ChangingCluster group(Mode::kRaft, 3);
   Cluster& cluster = group.cluster();
   cluster.Run();
   const int leader = group.Leader();
@@ -92,8 +88,8 @@ TEST_P(MembersTest, ALeaderHandsOverBeforeItGoes) {
   EXPECT_TRUE(group.CanWrite(next));
 }
 
-TEST_P(MembersTest, WhoIsWantedLeadsAtOnce) {
-  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
+TEST(MembersTest, WhoIsWantedLeadsAtOnce) {
+  ChangingCluster group(Mode::kRaft, 3);
   Cluster& cluster = group.cluster();
   cluster.Run();
   for (int round = 0; round < 6; ++round) {
@@ -105,8 +101,8 @@ TEST_P(MembersTest, WhoIsWantedLeadsAtOnce) {
   }
 }
 
-TEST_P(MembersTest, AnotherMachineTakesThePlaceOfADeadOne) {
-  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
+TEST(MembersTest, AnotherMachineTakesThePlaceOfADeadOne) {
+  ChangingCluster group(Mode::kRaft, 3);
   Cluster& cluster = group.cluster();
   ASSERT_TRUE(group.CanWrite(0, "before"));
   group.Stop(2);
@@ -120,8 +116,8 @@ TEST_P(MembersTest, AnotherMachineTakesThePlaceOfADeadOne) {
   EXPECT_TRUE(group.CanWrite(2));
 }
 
-TEST_P(MembersTest, TheListIsThereAfterRestartsAndSnapshots) {
-  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
+TEST(MembersTest, TheListIsThereAfterRestartsAndSnapshots) {
+  ChangingCluster group(Mode::kRaft, 3);
   Cluster& cluster = group.cluster();
   cluster.Run();
   group.Add(0, 3);
@@ -138,8 +134,8 @@ TEST_P(MembersTest, TheListIsThereAfterRestartsAndSnapshots) {
   }
 }
 
-TEST_P(MembersTest, WhoComesBeforeItIsAddedBeginsNoClusterOfItsOwn) {
-  ChangingCluster group(Mode::kRaft, 3, TestedFormat());
+TEST(MembersTest, WhoComesBeforeItIsAddedBeginsNoClusterOfItsOwn) {
+  ChangingCluster group(Mode::kRaft, 3);
   Cluster& cluster = group.cluster();
   group.Start(3);
   cluster.Run();
@@ -151,7 +147,7 @@ TEST_P(MembersTest, WhoComesBeforeItIsAddedBeginsNoClusterOfItsOwn) {
   EXPECT_EQ(group.ListOf(3).voters, NodeSet::FirstN(4));
 }
 
-TEST_P(MembersTest, WhoIsWantedLeadsThoughMessagesTakeLongerThanItsTimeOut) {
+TEST(MembersTest, WhoIsWantedLeadsThoughMessagesTakeLongerThanItsTimeOut) {
   for (const int halves : {1, 2, 3}) {
     Cluster cluster(2, UseRaft);
     const Duration delay = halves * cluster.config(0).raft.election_timeout / 2;

@@ -8,12 +8,10 @@
 #include "core/raft/component_test_util.h"
 #include "core/raft/messages.h"
 #include "core/testing/changing_cluster.h"
-#include "core/testing/formats.h"
+#include "core/testing/cluster.h"
 
 namespace distdb::raft {
 namespace {
-
-using ::distdb::testing::TestedFormat;
 
 using RaftReconfigurationTest = ComponentTest;
 
@@ -29,11 +27,8 @@ TEST_F(RaftReconfigurationTest, ATransferWaitsForTheLogAndTimesOut) {
   EXPECT_FALSE(reconfiguration_.IsTransferring());
 }
 
-using RaftHandoverTest = testing::FormatTest;
-DISTDB_TEST_IN_FORMATS(RaftHandoverTest, kFirstEntryFormat, kLatestEntryFormat);
-
-TEST_P(RaftHandoverTest, LeadersThatRetireInTurnReachEveryVoter) {
-  testing::ChangingCluster group(Mode::kRaft, 5, TestedFormat());
+TEST(RaftHandoverTest, LeadersThatRetireInTurnReachEveryVoter) {
+  testing::ChangingCluster group(Mode::kRaft, 5);
   group.cluster().Run(3 * kSecond);
   NodeSet leaders;
   for (int turn = 0; turn < 5 * 5; ++turn) {
@@ -45,8 +40,8 @@ TEST_P(RaftHandoverTest, LeadersThatRetireInTurnReachEveryVoter) {
   EXPECT_EQ(leaders, NodeSet::FirstN(5));
 }
 
-TEST_P(RaftHandoverTest, TheOnlyVoterHasNobodyToHandOverTo) {
-  testing::ChangingCluster group(Mode::kRaft, 1, TestedFormat());
+TEST(RaftHandoverTest, TheOnlyVoterHasNobodyToHandOverTo) {
+  testing::ChangingCluster group(Mode::kRaft, 1);
   group.cluster().Run(3 * kSecond);
   const Members first{.voters = NodeSet::FirstN(1),
                       .machines = {{NodeId(0), {"a"}}}};

@@ -6,7 +6,6 @@
 #include "core/raft/engine.h"
 #include "core/store/value_factory.h"
 #include "core/testing/cluster.h"
-#include "core/testing/formats.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {
@@ -23,7 +22,7 @@ bool IsOfTransfer(const Message& message) {
 
 // Three nodes that keep next to nothing for one that is away: node 2. Another
 // one, which is not the leader, is up.
-class RaftTransferTest : public testing::FormatTest {
+class RaftTransferTest : public ::testing::Test {
  protected:
   RaftTransferTest()
       : cluster_(3, [](Config& config) {
@@ -63,9 +62,8 @@ class RaftTransferTest : public testing::FormatTest {
   Cluster cluster_;
   std::vector<InFlight> sent_;
 };
-DISTDB_TEST_IN_FORMATS(RaftTransferTest, kFirstEntryFormat, kLatestEntryFormat);
 
-TEST_P(RaftTransferTest, ANodeFarBehindGetsASnapshotAndWhatFollows) {
+TEST_F(RaftTransferTest, ANodeFarBehindGetsASnapshotAndWhatFollows) {
   Write(100, "second");
   EXPECT_GT(EngineOf(0).log().base(), 20u);
   cluster_.Restart(2);
@@ -76,7 +74,7 @@ TEST_P(RaftTransferTest, ANodeFarBehindGetsASnapshotAndWhatFollows) {
   ExpectAllAlike();
 }
 
-TEST_P(RaftTransferTest, WritesGoOnHoweverLongANodeIsAway) {
+TEST_F(RaftTransferTest, WritesGoOnHoweverLongANodeIsAway) {
   for (int i = 0; i < 30; ++i) Write(10, std::string(100, 'v'));
   for (const Reply& reply : cluster_.replies(0)) {
     EXPECT_TRUE(reply.status.ok()) << reply.status;
@@ -84,7 +82,7 @@ TEST_P(RaftTransferTest, WritesGoOnHoweverLongANodeIsAway) {
   EXPECT_LT(EngineOf(0).log().bytes(), 10'000u);
 }
 
-TEST_P(RaftTransferTest, WhatWasInstalledIsThereAfterARestart) {
+TEST_F(RaftTransferTest, WhatWasInstalledIsThereAfterARestart) {
   Write(100, "second");
   cluster_.Restart(2);
   cluster_.Run();
@@ -97,7 +95,7 @@ TEST_P(RaftTransferTest, WhatWasInstalledIsThereAfterARestart) {
 
 // The store is larger than all that is kept of the log. So the next snapshot is far away,
 // and nothing could be forgotten if this one were sent in vain.
-TEST_P(RaftTransferTest, ASnapshotArrivesWhileWritesGoOn) {
+TEST_F(RaftTransferTest, ASnapshotArrivesWhileWritesGoOn) {
   Write(100, std::string(300, 'v'));
   while (EngineOf(0).log().bytes() < 10'000) Write(1, std::string(300, 'v'));
   cluster_.Restart(2);
@@ -109,7 +107,7 @@ TEST_P(RaftTransferTest, ASnapshotArrivesWhileWritesGoOn) {
   EXPECT_GT(EngineOf(2).applied() + 5, EngineOf(0).applied());
 }
 
-TEST_P(RaftTransferTest, AtWhateverPartANodeCrashesItBeginsAnew) {
+TEST_F(RaftTransferTest, AtWhateverPartANodeCrashesItBeginsAnew) {
   Write(60, "second");
   cluster_.Restart(2);
   for (size_t parts = 1; parts < 40; ++parts) {
@@ -126,7 +124,7 @@ TEST_P(RaftTransferTest, AtWhateverPartANodeCrashesItBeginsAnew) {
   ExpectAllAlike();
 }
 
-TEST_P(RaftTransferTest, ASlowLinkDoesNotRestartTheTransfer) {
+TEST_F(RaftTransferTest, ASlowLinkDoesNotRestartTheTransfer) {
   for (int key = 0; key < 30; ++key) {
     cluster_.Put(0, absl::StrCat("key", key),
                  absl::StrCat(key, std::string(kStoredBytesMin, 'v')));
@@ -152,7 +150,7 @@ TEST_P(RaftTransferTest, ASlowLinkDoesNotRestartTheTransfer) {
   EXPECT_EQ(headers, 1);
 }
 
-TEST_P(RaftTransferTest, AnotherLeaderGoesOn) {
+TEST_F(RaftTransferTest, AnotherLeaderGoesOn) {
   Write(100, "second");
   cluster_.Restart(2);
   while (sent_.size() < 3 && cluster_.DeliverOne()) {
@@ -166,7 +164,7 @@ TEST_P(RaftTransferTest, AnotherLeaderGoesOn) {
 }
 
 // It is sent again in time, and no other before it has come.
-TEST_P(RaftTransferTest, ALostFirstPartMakesNoStorm) {
+TEST_F(RaftTransferTest, ALostFirstPartMakesNoStorm) {
   Write(100, "second");
   bool is_lossy = true;
   cluster_.DropWhere([&](const InFlight& sent) {
@@ -184,7 +182,7 @@ TEST_P(RaftTransferTest, ALostFirstPartMakesNoStorm) {
   ExpectAllAlike();
 }
 
-TEST_P(RaftTransferTest, PartsThatOvertakeEachOtherCostNoTime) {
+TEST_F(RaftTransferTest, PartsThatOvertakeEachOtherCostNoTime) {
   Write(100, "second");
   // All parts that fly at one time arrive in the reverse order.
   std::vector<InFlight> held;
@@ -207,7 +205,7 @@ TEST_P(RaftTransferTest, PartsThatOvertakeEachOtherCostNoTime) {
 }
 
 // Of five nodes that keep next to nothing, 3 and 4 are away.
-class TransferToSeveralTest : public testing::FormatTest {
+class TransferToSeveralTest : public ::testing::Test {
  protected:
   TransferToSeveralTest()
       : cluster_(5, [](Config& config) {
@@ -236,11 +234,9 @@ class TransferToSeveralTest : public testing::FormatTest {
 
   Cluster cluster_;
 };
-DISTDB_TEST_IN_FORMATS(TransferToSeveralTest, kFirstEntryFormat,
-                       kLatestEntryFormat);
 
 // Its own snapshot was on its way as it began to hear nothing.
-TEST_P(TransferToSeveralTest, ANodeThatHearsNothingHoldsNobodyUp) {
+TEST_F(TransferToSeveralTest, ANodeThatHearsNothingHoldsNobodyUp) {
   bool is_deaf = false;
   cluster_.DropWhere([&](const InFlight& sent) {
     const bool drops = is_deaf && sent.to == 4;
@@ -257,7 +253,7 @@ TEST_P(TransferToSeveralTest, ANodeThatHearsNothingHoldsNobodyUp) {
 }
 
 // It has a new one, which is too small: there is nothing on it that could go.
-TEST_P(TransferToSeveralTest, ANodeWhoseDiskIsFullHoldsNobodyUp) {
+TEST_F(TransferToSeveralTest, ANodeWhoseDiskIsFullHoldsNobodyUp) {
   size_t parts = 0;
   cluster_.DropWhere([&](const InFlight& sent) {
     if (sent.to == 4 && sent.message.kind == MessageKind::kPart) {
@@ -279,7 +275,7 @@ TEST_P(TransferToSeveralTest, ANodeWhoseDiskIsFullHoldsNobodyUp) {
 }
 
 // The room that is left is for an own one, which lets the log be cut.
-TEST_P(RaftTransferTest, AFullDiskIsFreedBeforeItTakesASnapshot) {
+TEST_F(RaftTransferTest, AFullDiskIsFreedBeforeItTakesASnapshot) {
   Write(100, "second");
   cluster_.FillDisk(2);
   cluster_.Restart(2);
@@ -298,7 +294,7 @@ TEST_P(RaftTransferTest, AFullDiskIsFreedBeforeItTakesASnapshot) {
   ExpectAllAlike();
 }
 
-TEST_P(RaftTransferTest, AnOlderSnapshotChangesNothing) {
+TEST_F(RaftTransferTest, AnOlderSnapshotChangesNothing) {
   Write(100, "second");
   cluster_.Restart(2);
   cluster_.Run();
@@ -313,7 +309,7 @@ TEST_P(RaftTransferTest, AnOlderSnapshotChangesNothing) {
   EXPECT_EQ(cluster_.Get(2, "key4"), "third");
 }
 
-TEST_P(RaftTransferTest, APartThatIsNoneIsRefused) {
+TEST_F(RaftTransferTest, APartThatIsNoneIsRefused) {
   Write(100, "second");
   cluster_.DropWhere([this](const InFlight& sent) {
     if (sent.message.kind == MessageKind::kPart && sent_.empty()) {

@@ -45,7 +45,8 @@ class LiveStatus final : public ReplicaStatus {
            (HistoryIsSupported(*replica()) || sources_.all_know_history());
   }
   uint32_t FirstFormat() const override {
-    return IsLoading() ? kFirstEntryFormat : replica()->config().entry_format;
+    return IsLoading() ? kFirstEntryFormat
+                       : FirstEntryFormat(replica()->config());
   }
   uint32_t Format() const override {
     return IsLoading() ? kFirstEntryFormat : replica()->EntryFormat();

@@ -17,8 +17,8 @@ inline uint32_t EntryFormatAt(const Config& config,
                               const Replicator& replicator, uint64_t index) {
   const Members* const members = replicator.AppliedMembers();
   return members == nullptr
-             ? config.entry_format
-             : std::max(config.entry_format, members->FormatAt(index));
+             ? FirstEntryFormat(config)
+             : std::max(FirstEntryFormat(config), members->FormatAt(index));
 }
 
 // The configuration in force, if that has protocol 2 of mode ordered. Else null.
@@ -26,8 +26,9 @@ inline const Members* Protocol2Configuration(const Config& config,
                                              const Replicator& replicator) {
   if (config.mode != Mode::kOrdered) return nullptr;
   const Members* const members = replicator.AppliedMembers();
-  return members->NextFormat(config.entry_format) >= kEntryFormat3 ? members
-                                                                   : nullptr;
+  return members->NextFormat(FirstEntryFormat(config)) >= kEntryFormat3
+             ? members
+             : nullptr;
 }
 
 }  // namespace distdb

@@ -172,7 +172,7 @@ absl::Status WriteQueue::Review(const Command& command,
   if (members == nullptr) return absl::OkStatus();
   // Voters would reject the whole batch.
   WriteReview review(*members, config_.self,
-                     members->NextFormat(config_.entry_format));
+                     members->NextFormat(FirstEntryFormat(config_)));
   if (const auto* const write = std::get_if<Write>(&command)) {
     review.Add(*write);
   } else {

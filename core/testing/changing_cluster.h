@@ -26,7 +26,7 @@ class ChangingCluster {
 
   // The first `members` are there from the beginning.
   ChangingCluster(Mode mode, int members,
-                  uint32_t entry_format = kFirstEntryFormat);
+                  uint32_t entry_format = kLatestEntryFormat);
   ~ChangingCluster();
 
   Cluster& cluster() { return cluster_; }

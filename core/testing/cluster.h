@@ -202,6 +202,10 @@ class Cluster {
   std::map<std::tuple<int, MessageKind, InstanceId>, Vote> votes_;
 };
 
+// For Cluster's constructor.
+inline void UseOrdered(Config& config) { config.mode = Mode::kOrdered; }
+inline void UseRaft(Config& config) { config.mode = Mode::kRaft; }
+
 }  // namespace distdb::testing
 
 #endif  // DISTDB_CORE_TESTING_CLUSTER_H_

@@ -170,7 +170,7 @@ ReplayPlan PlanDamagedLog(const Config& config, StoppedLog& log,
         members = std::make_shared<const Members>(*std::move(next));
       continue;
     }
-    const uint32_t format = members->NextFormat(config.entry_format);
+    const uint32_t format = members->NextFormat(FirstEntryFormat(config));
     plan.writes.push_back(
         {{.instance = record->instance,
           .payload = body,

@@ -174,7 +174,7 @@ void Results::Add(const SeedReport& report, const std::string& options) {
     properties[std::string(PropertyName(property))] +=
         {.seeds = 1, .failed = broke, .events = report.events};
   }
-  if (!report.failed && !report.is_known) return;
+  if (!report.failed) return;
   Failure failure{.seed = report.seed,
                   .options = options,
                   .property = std::string(PropertyName(report.property)),
@@ -182,12 +182,6 @@ void Results::Add(const SeedReport& report, const std::string& options) {
   const std::string cause =
       mode.empty() ? ": the worker process died"
                    : absl::StrCat(" in ", mode, ": ", report.cause.data());
-  if (report.is_known) {
-    // With that, replay and shrink take it for a failure.
-    absl::StrAppend(&failure.options, " --claim=", failure.property);
-    known[failure.property + cause] += {.seeds = 1, .shortest = failure};
-    return;
-  }
   causes[failure.property + cause] += {.seeds = 1, .shortest = failure};
   failures[report.seed] = failure;
   KeepLowest(failures);
@@ -209,7 +203,6 @@ absl::Status Results::Merge(const Results& other) {
   AddEach(other.properties, properties);
   AddEach(other.faults, faults);
   AddEach(other.causes, causes);
-  AddEach(other.known, known);
   AddEach(other.untraced, untraced);
   AddEach(other.outputs, outputs);
   excused += other.excused;

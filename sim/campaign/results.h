@@ -129,7 +129,6 @@ struct Results {
   ByName<Strikes> faults;
   std::map<uint64_t, Failure> failures;  // By seed.
   ByName<Cause> causes;
-  ByName<Cause> known;  // Violations of known limits, which are no failures.
   ByName<uint64_t> untraced;  // By reason.
   uint64_t excused = 0;       // These two count seeds; see RunResult.
   uint64_t gave_up = 0;
@@ -163,7 +162,6 @@ struct Results {
     field("faults", faults);
     field("failures", failures);
     field("causes", causes);
-    field("known", known);
     field("untraced", untraced);
     field("excused", excused);
     field("gave_up", gave_up);

@@ -104,15 +104,8 @@ bool Claims(const Plan& plan, Property property) {
   const std::vector<Property>& also = plan.also_claimed;
   if (std::find(also.begin(), also.end(), property) != also.end()) return true;
   const PropertyClaim* claim = FindClaim(RowOf(plan.config.mode), property);
-  // Protocol 2 has none of the known limits.
   return claim != nullptr && (claim->when != ClaimedWhile::kNobodyLies ||
-                              !HasByzantineMachines(plan) ||
-                              plan.config.entry_format >= kEntryFormat3);
-}
-
-bool IsKnownLimit(const Plan& plan, Property property) {
-  return plan.config.mode == Mode::kOrdered && !Claims(plan, property) &&
-         FindClaim(RowOf(Mode::kOrdered), property) != nullptr;
+                              !HasByzantineMachines(plan));
 }
 
 bool IsLiveness(const Plan& plan, Property property) {
@@ -125,10 +118,6 @@ bool IsLiveness(const Plan& plan, Property property) {
 }
 
 bool HasTrueClocks(const Plan& plan, Duration error_max) {
-  // Protocol 1 of mode ordered tolerates neither a faulty clock nor a suspension.
-  const bool is_protocol1 = plan.config.mode == Mode::kOrdered &&
-                            plan.config.entry_format < kEntryFormat3;
-  const NodeSet faulty = is_protocol1 ? NodeSet() : plan.false_clocks;
   for (size_t i = 0; i < plan.wall_offset.size(); ++i) {
     const Duration drifted =
         plan.heal_at.value() / 1'000'000 * plan.drift_ppm[i];
@@ -137,9 +126,7 @@ bool HasTrueClocks(const Plan& plan, Duration error_max) {
   }
   return absl::c_none_of(plan.actions, [&](const Action& action) {
     const auto* const jump = std::get_if<ClockJump>(&action.body);
-    const auto* const pause = std::get_if<Pause>(&action.body);
-    return (jump != nullptr && !faulty.Contains(jump->node)) ||
-           (pause != nullptr && pause->suspends && is_protocol1);
+    return jump != nullptr && !plan.false_clocks.Contains(jump->node);
   });
 }
 

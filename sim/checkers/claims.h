@@ -29,9 +29,6 @@ namespace distdb::sim {
 
 // Whether a run of this plan is held to `property`.
 bool Claims(const Plan& plan, Property property);
-// Whether the run's Byzantine nodes are known to be able to violate it, although the
-// mode is meant to survive them. Such violations are counted apart.
-bool IsKnownLimit(const Plan& plan, Property property);
 // Whether it says that something happens in the end. The Validity of a declared mode does not.
 bool IsLiveness(const Plan& plan, Property property);
 // Whether no wall clock jumps or is off by more than that, except those of Plan::false_clocks.

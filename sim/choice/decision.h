@@ -273,7 +273,6 @@ enum class Decision : uint16_t {
   // What a run with etcd clients is like.
   kEtcdWorkload = 381,
   // Whether a change of the members switches the entry format.
-  kFormatSwitch = 382,
   // Whether nodes are configured anew as they start again, and how.
   kConfigChanges = 351,
   kLaterConfig = 352,

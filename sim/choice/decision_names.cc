@@ -263,7 +263,6 @@ constexpr Named kNames[] = {
     {Decision::kWritesAfterLoss, "writes_after_loss"},
     {Decision::kWriteAfterLossTime, "write_after_loss_time"},
     {Decision::kEtcdWorkload, "etcd_workload"},
-    {Decision::kFormatSwitch, "format_switch"},
     {Decision::kConfigChanges, "config_changes"},
     {Decision::kLaterConfig, "later_config"},
     {Decision::kLeadersInTurn, "leaders_in_turn"},

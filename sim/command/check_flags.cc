@@ -139,14 +139,9 @@ constexpr FlagRule kRules[] = {
      "mutants: --guards chooses the modes itself; omit --mode, --shrink and "
      "--compare"},
     {[](const Flags& flags) {
-       return (flags.run.grants || flags.run.protocol.has_value()) &&
-              flags.run.mode != Mode::kOrdered;
+       return flags.run.grants && flags.run.mode != Mode::kOrdered;
      },
-     "--protocol and --grants require --mode=ordered"},
-    {[](const Flags& flags) {
-       return flags.run.grants && flags.run.protocol == 1;
-     },
-     "--grants requires protocol 2; omit --protocol"},
+     "--grants requires --mode=ordered"},
     {[](const Flags& flags) {
        return flags.run.overload && !AllowsOverload(flags.run);
      },

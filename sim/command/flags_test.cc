@@ -77,16 +77,12 @@ TEST(FlagsTest, EveryWordThatHelpOffersIsTakenAndPrintsAsItself) {
     }
     for (const absl::string_view word : absl::StrSplit(parts[1], '|')) {
       const std::string flag = absl::StrCat(parts[0], "=", word);
-      const std::string mode =
-          parts[0] == "--protocol" ? " --mode=ordered" : "";
       const absl::StatusOr<Flags> flags =
-          mode.empty()
-              ? ParseFlags({"fuzz", "--seeds=1", flag})
-              : ParseFlags({"fuzz", "--seeds=1", mode.substr(1), flag});
+          ParseFlags({"fuzz", "--seeds=1", flag});
       ASSERT_TRUE(flags.ok()) << flags.status();
       const std::string said = PrintOptions(flags->run);
       // What is the default is not said.
-      EXPECT_TRUE(said.empty() || said == absl::StrCat(mode, " ", flag))
+      EXPECT_TRUE(said.empty() || said == absl::StrCat(" ", flag))
           << flag << said;
       ++seen;
     }

@@ -90,8 +90,7 @@ SeedReport RunOne(uint64_t seed, const RunOptions& options, const Flags& flags,
   report.gave_up = result.gave_up;
   report.checked = result.checked;
   report.failed = result.violation.has_value();
-  report.is_known = !report.failed && result.known.has_value();
-  if (const auto& violation = report.failed ? result.violation : result.known) {
+  if (const auto& violation = result.violation) {
     report.property = violation->property;
     CauseOf(*violation).copy(report.cause.data(), report.cause.size() - 1);
   }
@@ -288,7 +287,7 @@ class ShardRunner {
     progress_.NoteRun(report.seed);
     const uint64_t seed = report.seed = SeedOf(report.seed);
     const std::string options =
-        report.failed || report.is_known ? PrintOptions(OptionsOf(seed)) : "";
+        report.failed ? PrintOptions(OptionsOf(seed)) : "";
     results_.Add(report, options);
     if (report.failed) {
       unprinted_[seed] = {seed, options,

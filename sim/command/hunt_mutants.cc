@@ -99,8 +99,6 @@ RunOptions OptionsFor(const MutantInfo& mutant, RunOptions options) {
   options.grants |= needs("grants");
   options.overload |= needs("overload");
   options.patient |= needs("patient");
-  if (needs("protocol1")) options.protocol = 1;
-  if (needs("protocol2")) options.protocol = 2;
   return options;
 }
 

@@ -1,6 +1,5 @@
 #include "sim/command/junit.h"
 
-#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -50,19 +49,7 @@ std::string JunitXml(const Results& results, absl::string_view missing) {
   int failures = 0;
   for (const auto& [property, runs] : results.properties) {
     if (runs.failed > 0) ++failures;
-    // A known limit that was violated has its own case, and must not pass here.
-    const auto is_it = [&name = property](const auto& known) {
-      return known.second.shortest.property == name;
-    };
-    if (runs.failed == 0 && std::ranges::any_of(results.known, is_it)) continue;
     add(property, runs.failed > 0 ? FailureElement(results, property) : "");
-  }
-  for (const auto& [name, cause] : results.known) {
-    add(name,
-        absl::StrFormat(
-            R"(<skipped message="a known limit, violated in %d seeds: %s"/>)",
-            cause.seeds,
-            XmlText(CommandLine("replay " + cause.shortest.Flags()))));
   }
   const std::vector<std::string> unchecked = results.UncheckedProperties();
   for (const std::string& property : unchecked) {
@@ -75,8 +62,7 @@ std::string JunitXml(const Results& results, absl::string_view missing) {
 </testsuites>
 )",
                          XmlText(results.campaign.Arguments()), tests, failures,
-                         missing.empty() ? 0 : 1,
-                         unchecked.size() + results.known.size(),
+                         missing.empty() ? 0 : 1, unchecked.size(),
                          results.Seconds(), cases);
 }
 

@@ -23,7 +23,7 @@ echo "== no false alarm: the last digest of a checkpoint proves an equivocation"
 echo "== members that change"
 "$sim" fuzz --mode=ordered --changes --seeds=100 --nodes=1
 "$sim" fuzz --mode=ordered --changes --seeds=400 --first_seed=101
-echo "== etcd clients, also while members change and the entry format switches"
+echo "== etcd clients, also while members change"
 "$sim" fuzz --mode=ordered --etcd --seeds=100
 "$sim" fuzz --mode=ordered --etcd --changes --seeds=50 --first_seed=1000
 
@@ -31,9 +31,8 @@ echo "== endpoints and grants"
 "$sim" fuzz --mode=ordered --grants --seeds=300 --first_seed=700
 "$sim" fuzz --mode=ordered --grants --etcd --seeds=30
 
-echo "== no false alarm: an uncommitted window at rest, and a vote that a checkpoint has replaced"
+echo "== no false alarm: an uncommitted window at rest"
 "$sim" replay --mode=ordered --seed=939 | tail -1
-"$sim" replay --mode=ordered --protocol=1 --etcd --seed=22003335 | tail -1
 
 echo "== no false alarm: a run ends during a slow checkpoint, and a sort waits for a slow reader"
 "$sim" replay --mode=ordered --etcd --seed=60532157 | tail -1
@@ -42,9 +41,6 @@ echo "== no false alarm: a run ends during a slow checkpoint, and a sort waits f
 echo "== no false alarm: a barrier finds the empty key, and a hash reads a large revision"
 "$sim" replay --mode=ordered --etcd --seed=62838100 | tail -1
 "$sim" replay --mode=raft --etcd --seed=62834937 | tail -1
-
-echo "== no false alarm: before entry format 4, a leader orders an old request for readmission"
-"$sim" replay --mode=ordered --seed=62848703 | tail -1
 
 echo "== no false alarm: a node exits since no peer can send a value, and voters' clocks disagree"
 "$sim" replay --mode=ordered --changes --etcd --seed=62970529 | tail -1
@@ -68,19 +64,6 @@ echo "== no false alarm: the checkers know who owns a restored lease"
 echo "== tampering breaks nothing, unless a check inside a signed proof is missing"
 "$sim" fuzz --mode=ordered --first_seed=1001 --seeds=50 | tail -n 1
 "$sim" mutants --seeds=6000 --mutant=ordered_statement_unbound
-
-echo "== a known limit is counted apart, and --claim makes it a failure"
-# Such runs are too rare to search for here. The scenarios ordered_limit_* show the limits.
-seed=1035
-shape=(--mode=ordered --protocol=1 --nodes=4 --liars=f)
-known=$("$sim" fuzz "${shape[@]}" --first_seed=$seed --seeds=1)
-claimed=$("$sim" replay "${shape[@]}" --seed=$seed --claim=NoEarlyExpiry) || true
-if [[ $known != *'known limit in 1: NoEarlyExpiry'* && $claimed == *'result=held' ]]; then
-  echo "seed $seed is stale; take one that a campaign lists for the known limit NoEarlyExpiry" >&2
-  exit 1
-fi
-[[ $known == *'known limit in 1: NoEarlyExpiry in ordered'*'--claim=NoEarlyExpiry'*' failed=0 '* ]]
-[[ $claimed == *'result=violated:NoEarlyExpiry' ]]
 
 echo "== a transcript shows what the adversary changed"
 for seed in {1..50}; do

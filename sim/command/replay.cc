@@ -188,11 +188,6 @@ int ReplaySeed(const Flags& flags) {
         "given up: the search for a linearization took too long, or the "
         "right reply was unknown, so a wrong reply may have been missed\n");
   }
-  if (result.known.has_value()) {
-    Print(absl::StrCat("known limit: ", result.known->what,
-                       "; --claim=", PropertyName(result.known->property),
-                       " makes that a failure\n"));
-  }
   if (HasEpochChanges(plan)) Print(DescribeUnchecked(plan));
   Print(answers.TellNotApplied());
   Print(absl::StrCat(answers.name(), " events=", result.events,

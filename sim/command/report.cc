@@ -37,8 +37,7 @@ class Page {
   std::string Html() {
     Raw("<div class=\"report\">\n");
     Head();
-    Causes("Causes", "causes", report_.CausesByFrequency());
-    Causes("Known limits of the protocol", "known", report_.known);
+    Causes();
     Failures();
     Properties();
     Groups();
@@ -107,15 +106,13 @@ class Page {
     Raw("</ul>\n");
   }
 
-  void Causes(const char* title, const char* id, const auto& causes) {
+  void Causes() {
+    const auto causes = report_.CausesByFrequency();
     if (causes.empty()) return;
-    Raw(absl::StrCat(
-        "<h2>", title,
-        "</h2>\n<div class=\"scroll\"><table class=\"sheet\" "
-        "id=\"",
-        id,
-        "\">\n<tr><th class=\"number\">seeds</th><th>cause, and its "
-        "shortest run</th></tr>\n"));
+    Raw("<h2>Causes</h2>\n"
+        "<div class=\"scroll\"><table class=\"sheet\" id=\"causes\">\n"
+        "<tr><th class=\"number\">seeds</th><th>cause, and its "
+        "shortest run</th></tr>\n");
     for (const auto& [name, cause] : causes) {
       Raw("<tr>");
       Number(Grouped(cause.seeds));

@@ -120,10 +120,6 @@ void PrintSummary(const Results& results, absl::string_view missing,
   PrintFaults(results, out);
   PrintCoverage(results, out);
   PrintTimeLimits(results, out);
-  for (const auto& [name, cause] : results.known) {
-    absl::FPrintF(out, "known limit in %d: %s\n  shortest: %s\n", cause.seeds,
-                  name, CommandLine("replay " + cause.shortest.Flags()));
-  }
   for (const auto& [name, cause] : results.CausesByFrequency()) {
     absl::FPrintF(out, "cause of %d: %s\n  shortest: %s\n", cause.seeds, name,
                   CommandLine("shrink " + cause.shortest.Flags()));

@@ -21,7 +21,7 @@ from pathlib import Path
 import guards
 
 OUTSIDE = "a hunk must stay within the body of one function"
-NEEDS = ("changes", "etcd", "grants", "overload", "patient", "protocol1", "protocol2")
+NEEDS = ("changes", "etcd", "grants", "overload", "patient")
 WORDS = ("bug", "breaks", "what", "mode", "needs", "elusive", "test", "seed")
 
 

@@ -168,18 +168,13 @@ void Verdict::Report(Violation violation) {
   static constexpr Property kOfProgress[] = {
       Property::kLiveness, Property::kTotality,   Property::kConvergence,
       Property::kRecovery, Property::kChangesEnd, Property::kHang};
-  if (has_halted_) return;
+  if (violation_.has_value()) return;
   if (obstacle_.has_value() &&
       absl::c_linear_search(kOfProgress, violation.property)) {
-    has_halted_ = true;
     violation.property = obstacle_->property;
     violation.what = obstacle_->what + ": " + violation.what;
   }
-  if (absl::c_linear_search(tolerated_, violation.property)) {
-    if (!known_.has_value() || has_halted_) known_ = std::move(violation);
-    return;
-  }
-  if (!violation_.has_value()) violation_ = std::move(violation);
+  violation_ = std::move(violation);
 }
 
 }  // namespace distdb::sim

@@ -177,7 +177,7 @@ class Verdict {
   // Only the first violation of a run is kept.
   void Report(Violation violation);
   const std::optional<Violation>& violation() const { return violation_; }
-  bool EndsRun() const { return violation_.has_value() || has_halted_; }
+  bool EndsRun() const { return violation_.has_value(); }
 
   // A rule of the protocol is broken, and has done no harm yet. The run goes on, since the
   // harm tells a reader more. If none comes, Finish reports this.
@@ -188,10 +188,6 @@ class Verdict {
     if (!violation_.has_value()) violation_ = std::move(deferred_);
   }
 
-  // The protocol is known to violate this. The first such violation is kept apart, and
-  // the run goes on.
-  void Tolerate(Property property) { tolerated_.push_back(property); }
-  const std::optional<Violation>& known() const { return known_; }
   // While it is set, a lack of progress is reported as its consequence.
   void SetObstacle(std::optional<Violation> obstacle) {
     obstacle_ = std::move(obstacle);
@@ -203,11 +199,8 @@ class Verdict {
 
  private:
   std::optional<Violation> violation_;
-  std::vector<Property> tolerated_;
-  std::optional<Violation> known_;
   std::optional<Violation> deferred_;
   std::optional<Violation> obstacle_;
-  bool has_halted_ = false;
   bool gave_up_ = false;
 };
 

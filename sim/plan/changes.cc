@@ -16,7 +16,7 @@ namespace {
 using What = Change::What;
 
 Roster FirstRoster(const Plan& plan) {
-  const uint32_t format = plan.config.entry_format;
+  const uint32_t format = FirstEntryFormat(plan.config);
   const uint32_t latest = LatestEntryFormat(plan.config.mode);
   return {.voters = MembersOf(plan.config),
           .is_upgraded =
@@ -38,8 +38,8 @@ std::string WhatIsWrong(const Plan& plan, const Roster& roster,
     return "already uses the latest entry format; remove this change";
   if (change.what == What::kGrant) {
     if (plan.config.mode != Mode::kOrdered || !roster.is_upgraded)
-      return "does not support grants; set `mode: ORDERED`, and either set "
-             "`entry_format: 3` or UPGRADE first";
+      return "does not support grants; set `mode: ORDERED`, and either omit "
+             "`entry_format` or UPGRADE first";
     if (FindGrant(roster.grants, change.name) == change.grant)
       return "already has these grants; remove this change";
     Roster next = roster;

@@ -38,15 +38,8 @@ Change DrawChange(Drawer& draw, uint64_t occurrence) {
       What::kAdd,     What::kAdd,    What::kAdd,    What::kObserve,
       What::kRemove,  What::kRemove, What::kRemove, What::kRemove,
       What::kReplace, What::kReplace};
-  // Only etcd's requests differ between the formats.
-  const bool upgrades =
-      draw.plan.etcd_clients != 0 &&
-      draw.plan.config.entry_format < kEntryFormat2 &&
-      draw.Choose(Decision::kFormatSwitch, 2, occurrence) == 1;
-  const What what = upgrades
-                        ? What::kUpgrade
-                        : kWhats[draw.Choose(Decision::kChange,
-                                             std::size(kWhats), occurrence)];
+  const What what =
+      kWhats[draw.Choose(Decision::kChange, std::size(kWhats), occurrence)];
   NodeId node = draw.AnyNode(Decision::kChangedNode, occurrence);
   // Who comes takes a number that has become free, or else the next one.
   const bool comes = what == What::kAdd || what == What::kObserve;

@@ -28,14 +28,13 @@ class GrantDrawer {
     wide_ = plan_.Replicas().Where([&](NodeId node) {
       return !narrow_.Contains(node) && (is_plain || Choose(5) < 4);
     });
-    roster_ = {.voters = MembersOf(plan_.config),
-               .is_upgraded = plan_.config.entry_format >= kEntryFormat3};
-    plan_.config.starts_under_grants = roster_.is_upgraded && Choose(2) == 1;
+    roster_ = {.voters = MembersOf(plan_.config)};
+    plan_.config.starts_under_grants = Choose(2) == 1;
 
     Time last;
     for (const Action& action : std::exchange(plan_.actions, {})) {
       const Change& change = std::get<Change>(action.body);
-      if (roster_.is_upgraded && !change.at_once) GrantAt(last);
+      if (!change.at_once) GrantAt(last);
       plan_.actions.push_back(action);
       roster_.Apply(change);
       last = std::max(last, action.when.at);

@@ -147,11 +147,8 @@ void DrawJoins(Drawer& draw) {
 void DrawPauses(Drawer& draw) {
   draw.ActForAWhile<Pause>(Decision::kPauseCount, Decision::kPauseNode,
                            Decision::kPauseTime, Decision::kPauseLength);
-  const Config& config = draw.plan.config;
-  // Protocol 1 of mode ordered does not notice a suspension.
   const bool may_suspend =
-      config.mode == Mode::kBracha || config.mode == Mode::kRaft ||
-      (config.mode == Mode::kOrdered && config.entry_format >= kEntryFormat3);
+      draw.plan.config.mode == Mode::kBracha || draw.HasLeader();
   uint64_t occurrence = 0;
   for (Action& action : draw.plan.actions) {
     Pause* const pause = std::get_if<Pause>(&action.body);

@@ -50,8 +50,6 @@ class OverloadDrawer {
     config.bracha.transfers = true;
     if (mode == Mode::kBracha)
       config.bracha.early = bracha::Early::kWhereMostDo;
-    if (draw_.HasLeader() && options_.protocol != 1)
-      config.entry_format = kEntryFormat4;
     config.raft.heartbeat_interval = config.raft.election_timeout / 5;
     config.request_timeout = OneOf({2, 5}) * kSecond;
     plan_.also_claimed = options_.claims;

@@ -47,7 +47,6 @@ class PatientDrawer {
   void DrawCluster() {
     Config& config = plan_.config;
     config.mode = Mode::kOrdered;
-    config.entry_format = kLatestEntryFormat;
     config.raft.heartbeat_interval = config.raft.election_timeout / 5;
     config.snapshot_log_bytes = static_cast<size_t>(OneOf({2'000, 8'000}));
     config.snapshot_chunk_bytes = 100;

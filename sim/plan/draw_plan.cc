@@ -38,15 +38,13 @@ class PlanDrawer : private Drawer {
     if (options_.etcd) DrawEtcdTimes();
     if (!holds_link) DrawHours();
     if (holds_link && HasLeader()) MakeTimeForHeldLink();
-    DrawRaftFormat();
-    const bool has_grants = DrawProtocol();
     const bool may_bring_liars = !LiarsOf(options_, /*f=*/0).has_value();
     if (ChangesEpochs()) {
       DrawEpochChanges(*this, may_bring_liars);
     } else if (options_.changes) {
       DrawChanges(*this, may_bring_liars);
     }
-    if (has_grants) DrawGrants(*this);
+    if (DrawWhetherItHasGrants()) DrawGrants(*this);
     DrawLinger();
     DrawNetwork(*this);
     plan.network.by_priority = options_.schedule == Schedule::kPct;
@@ -69,9 +67,11 @@ class PlanDrawer : private Drawer {
     DrawLeaders(*this);
     if (options_.changes && !ChangesEpochs()) DrawAroundChanges(*this);
     if (options_.rare_events) DrawRareEvents();
-    if (options_.rare_events && plan.corners) DrawKnobs(*this);
-    if (options_.rare_events && plan.corners) DrawStoredValues();
-    if (options_.rare_events && plan.corners) DrawValuesOnDisk();
+    if (options_.rare_events && plan.corners) {
+      DrawKnobs(*this);
+      if (HasLeader()) DrawStoredValues();
+      if (HasLeader()) DrawValuesOnDisk();
+    }
     if (!lasts_hours_) DrawTimeOut(*this);
     if (options_.etcd) DrawEtcdFaults();
     DrawRequests(*this, options_);
@@ -317,10 +317,6 @@ class PlanDrawer : private Drawer {
     config.raft.election_timeout = real.raft.election_timeout;
     config.raft.heartbeat_interval = real.raft.election_timeout / 5;
     config.watermark_interval = real.watermark_interval;
-    config.entry_format += Choose(Decision::kEtcdWorkload, kEntryFormat2, 0);
-    if (config.mode == Mode::kRaft && config.entry_format == kEntryFormat2 &&
-        Choose(Decision::kProtocol, 2, 5) == 1)
-      config.entry_format = kEntryFormat4;
     plan.etcd_clients = 1 + Choose(Decision::kEtcdWorkload, 1'000'000, 1);
     active = std::max(
         active,
@@ -331,14 +327,8 @@ class PlanDrawer : private Drawer {
 
   // In some seeds even short values stay in the log, which is cut and cleaned often.
   void DrawStoredValues() {
-    if (ChangesEpochs()) return;
+    if (Choose(Decision::kProtocol, 5, 6) < 4) return;
     Config& config = plan.config;
-    const bool may_switch = config.mode == Mode::kRaft && !options_.changes;
-    if ((!may_switch && !options_.changes &&
-         config.entry_format != kEntryFormat4) ||
-        Choose(Decision::kProtocol, 5, 6) < 4)
-      return;
-    if (may_switch) config.entry_format = kEntryFormat4;
     plan.knobs[static_cast<size_t>(Knob::kStoredValueBytes)] =
         Choose(Decision::kProtocol, 2, 7) == 0 ? 1 : 5;
     plan.disk.discards = true;
@@ -352,55 +342,20 @@ class PlanDrawer : private Drawer {
     }
   }
 
-  // Most seeds of format 4 keep short values in real log segments, whatever else they have drawn.
+  // Most seeds keep short values in real log segments, whatever else they have drawn.
   void DrawValuesOnDisk() {
     // Any number would do. This one leaves the seeds of most mutants as they were found.
     constexpr uint64_t kOccurrence = 139'599'507;
-    if (plan.config.entry_format < kEntryFormat4 ||
-        Choose(Decision::kDiskBytes, 5, kOccurrence) == 0)
-      return;
+    if (Choose(Decision::kDiskBytes, 5, kOccurrence) == 0) return;
     plan.disk.bytes = true;
     auto& bytes_min = plan.knobs[static_cast<size_t>(Knob::kStoredValueBytes)];
     if (bytes_min == 0) bytes_min = 1;
   }
 
-  // Two thirds of the seeds run the format that `init` creates.
-  void DrawRaftFormat() {
-    if (plan.config.mode != Mode::kRaft || !plan.corners) return;
-    // In 36ths, by `etcd` and `changes`. DrawEtcdTimes and DrawStoredValues add the rest.
-    constexpr uint64_t kShares[2][2] = {{21, 24}, {16, 20}};
-    if (Choose(Decision::kProtocol, 36, 9) >=
-        36 - kShares[options_.etcd][options_.changes])
-      plan.config.entry_format = kEntryFormat4;
-  }
-
-  // The same for mode ordered. Returns whether the run has grants.
-  bool DrawProtocol() {
-    if (plan.config.mode != Mode::kOrdered) return false;
-    const int drawn =
-        plan.corners ? 1 + static_cast<int>(Choose(Decision::kProtocol, 2)) : 1;
-    if (!options_.grants && options_.protocol.value_or(drawn) == 1) {
-      // Unless flags ask for protocol 1, two thirds of this half run format 4 as well.
-      if (options_.protocol.has_value() || !plan.corners ||
-          Choose(Decision::kProtocol, 3, 9) == 0)
-        return false;
-      plan.config.entry_format = kEntryFormat4;
-    } else {
-      DrawFormatOfProtocol2();
-    }
-    return options_.grants ||
-           (options_.changes && Choose(Decision::kProtocol, 2, 3) == 1);
-  }
-
-  void DrawFormatOfProtocol2() {
-    const bool has_format3 = Choose(Decision::kProtocol, 3, 4) == 2;
-    if (options_.changes && Choose(Decision::kProtocol, 3, 1) == 2) {
-      if (has_format3) plan.config.entry_format = kEntryFormat3;
-      Act(TimeBelow(Decision::kProtocol, 2, active / 2),
-          Change{.what = Change::What::kUpgrade});
-    } else {
-      plan.config.entry_format = has_format3 ? kEntryFormat3 : kEntryFormat4;
-    }
+  bool DrawWhetherItHasGrants() {
+    return plan.config.mode == Mode::kOrdered &&
+           (options_.grants ||
+            (options_.changes && Choose(Decision::kProtocol, 2, 3) == 1));
   }
 
   // Timeouts reach their longest backoff, and the timers of minutes fire.

@@ -23,8 +23,7 @@ TEST(DrawPlanTest, AnExpiryMayBeLateOnlyAsFarAsCorrectClocksDiffer) {
     Plan plan = PlanOfSeed(seed, {.mode = Mode::kOrdered});
     const NodeSet correct = plan.Correct().Where(
         [&](NodeId node) { return !plan.false_clocks.Contains(node); });
-    if (plan.config.entry_format < kEntryFormat3 || correct.size() < 2)
-      continue;
+    if (correct.size() < 2) continue;
     plan.actions.clear();
     for (const NodeId node : NodeSet::FirstN(plan.nodes()))
       plan.wall_offset[node.value()] = correct.Contains(node) ? 0 : kSecond;
@@ -72,7 +71,7 @@ TEST(DrawPlanTest, MostSeedsWithALeaderStoreValuesOnDisk) {
     uint64_t storing = 0;
     for (uint64_t seed = 0; seed < kSeeds; ++seed) {
       const Plan plan = PlanOfSeed(seed, {.mode = mode});
-      if (plan.config.entry_format >= kEntryFormat4 && plan.disk.bytes &&
+      if (plan.disk.bytes &&
           plan.knobs[static_cast<size_t>(Knob::kStoredValueBytes)] != 0)
         ++storing;
     }
@@ -101,40 +100,15 @@ TEST(DrawPlanTest, NewMachinesLieWhereTheClusterSurvivesIt) {
   }
 }
 
-// How many of 600 seeds start in each entry format.
-std::map<uint32_t, int> CountFormats(const RunOptions& options) {
-  std::map<uint32_t, int> seeds;
-  for (uint64_t seed = 0; seed < 600; ++seed)
-    ++seeds[PlanOfSeed(seed, options).config.entry_format];
-  return seeds;
-}
-
-TEST(DrawPlanTest, TwoThirdsOfTheSeedsRunTheLatestEntryFormat) {
+TEST(DrawPlanTest, EverySeedWithALeaderRunsTheLatestEntryFormat) {
   for (const Mode mode : {Mode::kRaft, Mode::kOrdered}) {
-    for (const bool etcd : {false, true}) {
-      for (const bool changes : {false, true}) {
-        RunOptions options;
-        options.mode = mode;
-        options.etcd = etcd;
-        options.changes = changes;
-        std::map<uint32_t, int> seeds = CountFormats(options);
-        // Another sixth of these upgrades to it.
-        const bool upgrades = mode == Mode::kOrdered && changes;
-        EXPECT_NEAR(seeds[kLatestEntryFormat], upgrades ? 333 : 400, 40)
-            << etcd << changes;
-        EXPECT_GT(seeds[kFirstEntryFormat], 30) << etcd << changes;
-      }
+    for (uint64_t seed = 0; seed < 200; ++seed) {
+      const Plan plan = PlanOfSeed(
+          seed,
+          {.mode = mode, .changes = seed % 2 == 1, .etcd = seed % 4 >= 2});
+      EXPECT_EQ(FirstEntryFormat(plan.config), kLatestEntryFormat) << seed;
     }
   }
-}
-
-TEST(DrawPlanTest, AGivenProtocolHoldsForEverySeed) {
-  RunOptions options;
-  options.mode = Mode::kOrdered;
-  options.protocol = 1;
-  EXPECT_EQ(CountFormats(options)[kFirstEntryFormat], 600);
-  options.protocol = 2;
-  EXPECT_EQ(CountFormats(options)[kFirstEntryFormat], 0);
 }
 
 TEST(DrawPlanTest, WhatIsGivenIsNotDrawn) {

@@ -64,7 +64,6 @@ class TimeFaultsDrawer {
     plan_.wire = options.wire;
     Config& config = plan_.config;
     config.mode = mode;
-    config.entry_format = kLatestEntryFormat;
     config.raft.heartbeat_interval = config.raft.election_timeout / 5;
     config.request_timeout = OneOf({2, 8}) * kSecond;
     plan_.events_max *= static_cast<uint64_t>(plan_.nodes());
@@ -128,7 +127,6 @@ bool DrawTimeFaults(Drawer& draw, const RunOptions& options) {
   const Mode mode = draw.plan.config.mode;
   if ((mode != Mode::kRaft && mode != Mode::kOrdered) ||
       !AllowsOverload(options) || options.overload || options.patient ||
-      options.protocol == 1 ||
       draw.Choose(Decision::kTimeFaults, kSeedsPerRun) + 1 < kSeedsPerRun)
     return false;
   TimeFaultsDrawer(draw).Draw(options);

@@ -29,14 +29,12 @@ std::vector<Duration> OffsetsAfterJumps(const Plan& plan) {
   return offsets;
 }
 
-// In protocol 2 a TTL counts from the origin's clock and ends by the voters', so it is only as
+// In mode ordered a TTL counts from the origin's clock and ends by the voters', so it is only as
 // exact as the correct clocks agree.
 Duration ClockSpread(const Plan& plan) {
   const NodeSet correct = plan.Correct().Where(
       [&](NodeId node) { return !plan.false_clocks.Contains(node); });
-  if (plan.config.mode != Mode::kOrdered ||
-      plan.config.entry_format < kEntryFormat3 || correct.empty())
-    return 0;
+  if (plan.config.mode != Mode::kOrdered || correct.empty()) return 0;
   const std::vector<Duration> offsets = OffsetsAfterJumps(plan);
   std::vector<Duration> shown;
   for (const NodeId node : correct) shown.push_back(offsets[node.value()]);
@@ -78,13 +76,9 @@ Duration Bound(const Plan& plan, Duration reached, bool is_expiry) {
   // Each faulty leader costs a timeout and a view change, and so may the next one.
   const Duration leader = timeout + 4 * latency + config.resend_interval_max +
                           FurtherFetchRounds(plan);
-  // In protocol 1 a Byzantine leader may also stop the log's clock.
-  const Duration stopped = is_expiry && config.entry_format < kEntryFormat3
-                               ? plan.liars.size() * (15 * kSecond)
-                               : 0;
   // The probe doubles its pause, so it may see a late expiry twice as late.
   const Duration late = is_expiry ? 2 * ClockSpread(plan) : 0;
-  return (FaultBudget(config) + 1) * leader + stopped + late;
+  return (FaultBudget(config) + 1) * leader + late;
 }
 
 }  // namespace

@@ -36,7 +36,7 @@ bool AllowsOverload(const RunOptions& options) {
 bool AllowsPatient(const RunOptions& options) {
   return options.mode == Mode::kOrdered && AllowsOverload(options) &&
          !options.overload && !LiarsOf(options, /*f=*/1).has_value() &&
-         options.nodes.value_or(4) >= 4 && options.protocol != 1;
+         options.nodes.value_or(4) >= 4;
 }
 
 std::optional<int> LiarsOf(const RunOptions& options, int f) {

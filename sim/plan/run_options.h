@@ -58,10 +58,7 @@ struct RunOptions {
   std::optional<int> hours;
   // Whether seeds draw the corners (draw_corners.cc), hours, tampering and mostly four nodes.
   bool corners = true;
-  // Of mode ordered. With 2, some runs with changes switch to it. Not given: five seeds in six
-  // have 2, or without corners none.
-  std::optional<int> protocol;
-  // Protocol 2, and the operator changes grants and members.
+  // Of mode ordered: the operator changes grants and members.
   bool grants = false;
   // Every run has Plan::overload, and not only a few. Requires AllowsOverload.
   bool overload = false;

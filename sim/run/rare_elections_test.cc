@@ -4,7 +4,6 @@
 #include <cstdint>
 
 #include "core/config.h"
-#include "core/entry_format.h"
 #include "core/event.h"
 #include "core/rare_event.h"
 #include "core/replicator.h"
@@ -38,7 +37,6 @@ class RareElectionsTest : public ::testing::Test, public RareEvents {
   NodeSet nodes_;
   distdb::testing::Cluster cluster_{3, [this](Config& config) {
                                       config.mode = Mode::kRaft;
-                                      config.entry_format = kEntryFormat4;
                                       config.rare_events = this;
                                     }};
   int leader_ = 0;

@@ -53,7 +53,6 @@ RunResult RunWorld(const Plan& plan, Chooser* chooser,
           .excused = checkers.excused(),
           .gave_up = verdict.gave_up(),
           .checked = CheckedProperties(plan),
-          .known = verdict.known(),
           .fired = world.fired(),
           .outputs = outputs};
 }

@@ -33,8 +33,6 @@ struct RunResult {
   // Whether a checker could not judge some reply; see Checker::GiveUp.
   bool gave_up = false;
   PropertySet checked = {};
-  // A violation of a known limit (checkers/claims.h). It does not fail the run.
-  std::optional<Violation> known = {};
   std::vector<bool> fired = {};         // See World::fired.
   std::optional<Outputs> outputs = {};  // Of a declared mode.
 };

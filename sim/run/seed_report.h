@@ -31,8 +31,6 @@ struct SeedReport {
   Mode mode{};
   uint8_t nodes = 0;  // 0: not known, nor is the mode; its process died.
   bool failed = false;
-  bool is_known =
-      false;  // It passed, but `property` and `cause` name a known limit.
   Property property = Property::kCrash;  // If it failed.
   FaultCounters faults;
   uint64_t excused = 0;  // As in RunResult.

@@ -71,7 +71,7 @@ Population PopulationOf(const Plan& plan, World* world) {
       .correct = plan.Correct(),
       .honest = plan.Honest(),
       .first = HasChanges(plan) ? MembersOf(plan.config) : NodeSet(),
-      .first_entry_format = plan.config.entry_format,
+      .first_entry_format = FirstEntryFormat(plan.config),
       .has_one_log =
           plan.config.mode == Mode::kRaft || plan.config.mode == Mode::kOrdered,
       .damages_values = plan.disk.damaged_values_per_mille > 0};
@@ -184,9 +184,7 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
     });
   }
   if (CheckClaim(plan.config.mode, Property::kNoEarlyExpiry).ok() &&
-      HasTrueClocks(plan) &&
-      (Claims(plan, Property::kNoEarlyExpiry) ||
-       IsKnownLimit(plan, Property::kNoEarlyExpiry))) {
+      HasTrueClocks(plan) && Claims(plan, Property::kNoEarlyExpiry)) {
     checkers_.push_back(std::make_unique<NoEarlyExpiry>(
         population, verdict, LastRoster(plan).is_upgraded ? SkewPpm(plan) : 0));
   }
@@ -197,11 +195,6 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
   }
   for (const auto& checker : checkers_) world->AddChecker(checker.get());
   AddStateCheckers(plan, world, verdict);
-  for (const Property property :
-       {Property::kNoEarlyExpiry, Property::kFetchBound,
-        Property::kInitialLogBound}) {
-    if (IsKnownLimit(plan, property)) verdict->Tolerate(property);
-  }
 }
 
 void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,

@@ -245,7 +245,7 @@ TEST(SwarmTest, WhereMembersChangeEachKindOfChangeIsDrawnAndListsAreApplied) {
       EXPECT_FALSE(result.violation.has_value()) << "seed " << seed;
       lists += result.faults[FaultName::kMembersChange];
     }
-    EXPECT_EQ(drawn.size(), mode == Mode::kRaft ? 4u : 6u);
+    EXPECT_EQ(drawn.size(), mode == Mode::kRaft ? 4u : 5u);
     for (const auto& [what, count] : drawn) EXPECT_GE(count * 20, kSeeds);
     EXPECT_GE(at_once * 5, kSeeds);
     EXPECT_GE(lists, 3 * kSeeds);

@@ -36,7 +36,7 @@ failures() {
   flow_ignores_peers_disks) mode=(--mode=bracha --overload) ;;
   flow_*) mode=(--mode=raft --overload) ;;
   membership_*) mode=(--mode=raft) ;;
-  service_cut_off_* | service_waits_for_*) mode=(--mode=ordered --etcd) ;;
+  service_cut_off_*) mode=(--mode=ordered --etcd) ;;
   service_*) mode=(--mode=raft --etcd) ;;
   esac
   "$sim" fuzz --first_seed="$first" --seeds="$count" --jobs=1 \

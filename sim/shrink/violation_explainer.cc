@@ -79,7 +79,7 @@ constexpr PropertyStatement kPropertyStatements[] = {
      "resumes and progress notifications"},
     {Property::kEtcdLeases,
      "a renewed lease lasts its TTL, in runs in which all but f clocks are "
-     "true (in protocol 1: all clocks, and without Byzantine nodes)"},
+     "true"},
     {Property::kEtcdPermissions,
      "no user reads or writes a key without permission, and a granted "
      "permission holds at every node"},
@@ -89,11 +89,10 @@ constexpr PropertyStatement kPropertyStatements[] = {
      "leader"},
     {Property::kNoEarlyExpiry,
      "no key expires before its TTL has passed by true time, in runs in which "
-     "all but f clocks are true (in protocol 1: all clocks, and without "
-     "Byzantine nodes)"},
+     "all but f clocks are true"},
     {Property::kFetchBound,
      "a log fetch buffers at most the size of the requested log plus "
-     "one window (in protocol 2, two windows for a log that only one "
+     "one window (two windows for a log that only one "
      "node reports)"},
     {Property::kInitialLogBound,
      "no view's initial log is too long for a quorum to accept, which "

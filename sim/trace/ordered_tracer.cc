@@ -27,7 +27,7 @@ std::pair<ordered::View, ordered::Place> SubjectOf(const Message& message) {
 OrderedTracer::OrderedTracer(const Plan& plan, std::string run)
     : run_(std::move(run)),
       quorums_(plan.nodes()),
-      window_(plan.config.entry_format >= kEntryFormat3
+      window_(FirstEntryFormat(plan.config) >= kEntryFormat3
                   ? ordered::Protocol2Window(plan.config, quorums_)
                   : 0),
       faulty_(plan.liars | plan.amnesiacs),

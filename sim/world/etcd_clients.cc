@@ -115,7 +115,7 @@ class Requester : public Connected {
     call_.request = IsEnding() ? etcd::Put{"etcd/last", NewValue()} : Next();
     const Config& config = cluster_.run.plan.config;
     call_.needs_history = config.mode == Mode::kOrdered ||
-                          config.entry_format > kFirstEntryFormat;
+                          FirstEntryFormat(config) > kFirstEntryFormat;
     call_.is_local = EtcdGuarantees::IsSerializable(call_.request) &&
                      endpoint().HasHistory() &&
                      stream_->part_time <= kMillisecond;

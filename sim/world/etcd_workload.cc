@@ -8,24 +8,15 @@
 #include "absl/algorithm/container.h"
 #include "sim/checkers/claims.h"
 #include "sim/choice/mix.h"
-#include "sim/plan/changes.h"
 
 namespace distdb::sim {
-namespace {
-
-bool HasTrueTime(const Plan& plan) {
-  return (!HasByzantineMachines(plan) ||
-          plan.config.entry_format >= kEntryFormat3) &&
-         HasTrueClocks(plan, /*error_max=*/0);
-}
-
-}  // namespace
 
 EtcdWorkload::EtcdWorkload(RunState* run, Nodes* nodes)
     : StateChecker({}, run->verdict),
       nodes_(*nodes),
-      cluster_{*run, EtcdGuarantees(run->verdict, HasTrueTime(run->plan),
-                                    run->plan.config.entry_format)},
+      cluster_{*run, EtcdGuarantees(run->verdict,
+                                    HasTrueClocks(run->plan, /*error_max=*/0),
+                                    FirstEntryFormat(run->plan.config))},
       clients_(MakeEtcdClients(&cluster_)) {}
 
 void EtcdWorkload::Handle(const Agenda::Entry& entry) {

@@ -336,8 +336,7 @@ void Tricks::AnswerFalsely(Message& message) const {
     // It lacks all its keys, and is well formed; or it is not.
     message.payload =
         way_ % 4 != 0 ? Payload(std::string()) : Altered(message.payload);
-    if (way_ % 4 == 1 && stage_->plan().config.entry_format >= kEntryFormat3)
-      message.payload = BloatedEntry();
+    if (way_ % 4 == 1) message.payload = BloatedEntry();
   } else if (message.kind == MessageKind::kSeal && way_ % 5 == 0) {
     message.payload = Altered(message.payload);
   } else if (message.kind == MessageKind::kVouch && way_ % 2 == 0) {
