@@ -281,14 +281,12 @@ class Audit {
   }
 
   absl::Status CompareStatus() {
-    const bool has_retention =
-        plan_.has_log() && plan_.entry_format != kFirstEntryFormat;
     const auto expiring = std::ranges::count_if(
         state_.keys,
         [](const auto& each) { return each.second.expires_at.has_value(); });
     return Talk(
         absl::StrCat(kStatusScript, plan_.has_log() ? kLeaderScript : "",
-                     has_retention ? kRetentionScript : ""),
+                     plan_.has_log() ? kRetentionScript : ""),
         {{"@keys", absl::StrCat(state_.keys.size())},
          {"@expiring", absl::StrCat(expiring)},
          {"@revision", absl::StrCat(state_.revision)},

@@ -143,11 +143,6 @@ void Cluster::Create() {
   story_.Expect(Property::kCrash, init.status == 0,
                 "init failed: " + LastLineOf(init));
   for (int id = 1; init.status == 0 && id <= std::ssize(machines); ++id) {
-    if (plan_.entry_format != 0) {
-      const std::string config = TextOf(ConfigPath(id));
-      std::ofstream(ConfigPath(id))
-          << WithField(config, "first_entry_format", plan_.entry_format);
-    }
     Deploy(id, *machines[static_cast<size_t>(id - 1)],
            /*votes=*/id <= plan_.voters);
   }

@@ -37,7 +37,6 @@ extern const char kEtcdErrorScript[];
 extern const char kStreamScript[];
 extern const char kElectionScript[];
 extern const char kFlushScript[];
-// From entry format 2 on.
 extern const char kRetentionScript[];
 // Under grants.
 extern const char kEndpointScript[];

@@ -121,8 +121,8 @@ void Faults::Inject(Action action, Node* target) {
       return LoseVoter(action);
     case Act::kPause:
       if (!node.is_up()) return;
-      if (action.dice.For("suspension").OneIn(2) && !plan_.has_protocol1() &&
-          !plan_.has_load() && !node.process->is_suspended)
+      if (action.dice.For("suspension").OneIn(2) && !plan_.has_load() &&
+          !node.process->is_suspended)
         return Suspend(action, node);
       if (action.dice.OneIn(2)) {
         Tell(action, node, "stalls at one of its next writes");

@@ -95,9 +95,6 @@ void Operator::Carry(Act act) {
       return Replace();
     case Act::kRemove:
       return Remove();
-    case Act::kUpgrade:
-      Insist({"upgrade", "--yes"});
-      return ExpectPrinted({"status", "--json"}, "\"entry_format\":4");
     case Act::kGrant: {
       const uint64_t mebibytes = 100 + dice_.Below(100);
       Insist({"grant", "app", absl::StrCat("--quota=", mebibytes, "MiB"),

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <initializer_list>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "core/entry_format.h"
 #include "core/modes.h"
 #include "sim/choice/decision.h"
 
@@ -17,7 +17,9 @@ namespace {
 
 using sim::Decision;
 
-constexpr uint64_t kActs = static_cast<uint64_t>(Act::kKilledCommand);
+// One number stands for no act of its own, so that seeds keep the meaning of the later ones.
+constexpr uint64_t kSpareKind = static_cast<uint64_t>(Act::kGrant);
+constexpr uint64_t kActs = static_cast<uint64_t>(Act::kKilledCommand) + 1;
 // The guarantees are about Byzantine nodes, links and access, so these have a second number.
 constexpr Act kFavouredActs[] = {Act::kByzantine, Act::kRevocation,
                                  Act::kCutLink};
@@ -45,6 +47,8 @@ class Settings {
   T OneOf(std::initializer_list<T> all) {
     return all.begin()[Below(all.size())];
   }
+  // In place of a setting that is no longer drawn, so that seeds keep the later ones.
+  void Skip() { ++next_; }
 
  private:
   sim::Chooser& chooser_;
@@ -71,12 +75,7 @@ void DrawCluster(Settings& draw, const sim::RunOptions& options, Plan& plan) {
   plan.value_max = draw.OneOf<uint64_t>({0, 0, 0, 1 << 20, 16 << 20});
   plan.has_small_quota = draw.Below(3) == 1 && plan.endpoints > 0;
   plan.base_port = draw.OneOf({7001, 7001, 2379});
-  const uint32_t earlier =
-      plan.mode == kOrdered ? kEntryFormat3 : kEntryFormat2;
-  const auto format =
-      draw.OneOf<uint32_t>({0, 0, 0, 0, earlier, kFirstEntryFormat});
-  // `init` has signed the first grant for the format that it wrote.
-  if (plan.has_log() && plan.endpoints == 0) plan.entry_format = format;
+  draw.Skip();
   const auto limit = [&](const char* name,
                          std::initializer_list<uint64_t> values) {
     if (const uint64_t value = draw.OneOf(values); value != 0)
@@ -173,14 +172,12 @@ bool Fits(Act act, const Plan& plan) {
   if (UsesTolerance(act) &&
       std::ranges::any_of(plan.actions, conflicts, &Action::act))
     return false;
-  const bool has_first_format = plan.entry_format == kFirstEntryFormat;
   switch (act) {
     case Act::kLostDisk:
     case Act::kCorruption:
       return ToleratesAFault(plan);
     case Act::kByzantine:
-      return ToleratesAFault(plan) && plan.mode != Mode::kRaft &&
-             !has_first_format;
+      return ToleratesAFault(plan) && plan.mode != Mode::kRaft;
     case Act::kReplace:
       return plan.has_log() ? ToleratesAFault(plan) : plan.voters > 1;
     case Act::kRemove:
@@ -197,8 +194,6 @@ bool Fits(Act act, const Plan& plan) {
     case Act::kUndo:
     case Act::kCompact:
       return plan.has_log();
-    case Act::kUpgrade:
-      return plan.entry_format != 0 && !plan.Has(act);
     case Act::kGrant:
       return plan.endpoints > 0;
     case Act::kRenewal:
@@ -218,7 +213,6 @@ Act InMode(Act act, const Plan& plan) {
   if (plan.has_log()) return act;
   switch (act) {
     case Act::kLead:
-    case Act::kUpgrade:
       return Act::kAdd;
     case Act::kUndo:
       return Act::kReplace;
@@ -227,6 +221,13 @@ Act InMode(Act act, const Plan& plan) {
     default:
       return act;
   }
+}
+
+std::optional<Act> ActOfKind(uint64_t kind, const Plan& plan) {
+  if (kind >= kActs) return kFavouredActs[kind - kActs];
+  if (kind == kSpareKind)
+    return plan.has_log() ? std::nullopt : std::optional(Act::kAdd);
+  return InMode(static_cast<Act>(kind < kSpareKind ? kind : kind - 1), plan);
 }
 
 void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
@@ -239,15 +240,15 @@ void DrawActions(sim::Chooser& chooser, Settings& draw, Plan& plan) {
         {.decision = Decision::kClusterAction, .occurrence = i}, kAnyAnswer);
     Dice dice(answer);
     const uint64_t kind = dice.Below(kActs + std::size(kFavouredActs));
-    const Act act = kind < kActs ? InMode(static_cast<Act>(kind), plan)
-                                 : kFavouredActs[kind - kActs];
-    if (answer == 0 || (left_out >> kind & 1) != 0 || !Fits(act, plan))
+    const std::optional<Act> act = ActOfKind(kind, plan);
+    if (answer == 0 || (left_out >> kind & 1) != 0 || !act.has_value() ||
+        !Fits(*act, plan))
       continue;
     // A Byzantine node begins early, so that it meets the other faults.
     const Time at(dice.Within(kActiveTime / (act == Act::kByzantine ? 4 : 1)));
     const Duration length =
         dice.Within(dice.OneOf<Duration>({100, 2'000, 7'000}) * kMillisecond);
-    plan.actions.push_back({act, at, length, dice});
+    plan.actions.push_back({*act, at, length, dice});
   }
 }
 
@@ -410,7 +411,6 @@ std::vector<absl::string_view> ActNames() {
           "members add",
           "members replace",
           "members remove",
-          "upgrade",
           "grant",
           "backup",
           "undo",
@@ -447,7 +447,7 @@ bool Plan::KeepsTtls() const {
                             actions, Act::kRemove, &Action::act)),
                1);
   // On loopback all nodes share one clock.
-  return layout != Layout::kLoopback && !has_protocol1() &&
+  return layout != Layout::kLoopback &&
          jumps + (Has(Act::kByzantine) ? 1 : 0) <=
              std::min(RowOf(mode).faults_max(fewest), (fewest - 1) / 2);
 }
@@ -542,9 +542,6 @@ std::string Describe(const Plan& plan) {
       plan.endpoints, " endpoints, ",
       kLayouts[static_cast<size_t>(plan.layout)],
       plan.adds_tls ? ", with TLS" : "",
-      plan.entry_format == 0
-          ? ""
-          : absl::StrCat(", entry format ", plan.entry_format),
       "\nsettings: memory_max=", plan.memory_max,
       ", value_max=", plan.value_max, plan.settings.empty() ? "" : ", ",
       absl::StrJoin(plan.settings, ", ", absl::PairFormatter("=")),

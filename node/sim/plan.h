@@ -52,7 +52,6 @@ enum class Act : uint8_t {
   kAdd,
   kReplace,
   kRemove,
-  kUpgrade,
   kGrant,
   kBackup,
   kUndo,
@@ -164,18 +163,11 @@ struct Plan {
     return has_log() && value_bytes_max > 10'000;
   }
   bool has_log() const { return mode == Mode::kRaft || mode == Mode::kOrdered; }
-  // It does not notice a suspension, and trusts clocks that disagree.
-  bool has_protocol1() const {
-    return mode == Mode::kOrdered && entry_format != 0 &&
-           entry_format < kEntryFormat3;
-  }
   bool has_passwords() const {
     return layout == Layout::kTlsHosts || layout == Layout::kTlsNames;
   }
   bool has_tls() const { return layout >= Layout::kTlsHosts || adds_tls; }
-  bool has_replicated_users() const {
-    return has_log() && endpoints == 0 && entry_format != kFirstEntryFormat;
-  }
+  bool has_replicated_users() const { return has_log() && endpoints == 0; }
   // In mode bracha a Byzantine member may write what it likes.
   bool may_forge_values() const {
     return mode == Mode::kBracha && Has(Act::kByzantine);
@@ -196,8 +188,7 @@ struct Plan {
   bool is_grown = false;  // The last voter is added before the faults begin.
   int endpoints = 0;
   Layout layout = Layout::kLoopback;
-  bool adds_tls = false;      // To a layout that has none.
-  uint32_t entry_format = 0;  // 0: as `init` writes it.
+  bool adds_tls = false;  // To a layout that has none.
   uint64_t memory_max = 0;
   uint64_t value_max = 0;        // 0: the default.
   bool has_small_quota = false;  // Of the endpoints' grant.

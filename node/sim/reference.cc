@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "core/apply/authorize.h"
+#include "core/entry_format.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/permissions.h"
 
@@ -18,9 +19,7 @@ void Reference::Deliver(const Delivery& delivery) {
   if (delivery.position <= guarantees_.log().position()) return;
   sim::PlainBatch batch{.origin = delivery.instance.origin,
                         .configuration = delivery.configuration.get(),
-                        .first_entry_format = plan_.entry_format == 0
-                                                  ? kLatestEntryFormat
-                                                  : plan_.entry_format};
+                        .first_entry_format = kLatestEntryFormat};
   if (const auto view = DecodeOrderedBatch(payload.bytes()); view.ok()) {
     batch.timestamp = view->timestamp.value();
     if (view->tick.has_value()) {

@@ -165,12 +165,9 @@ absl::StatusOr<State> ReadState(const Plan& plan, const Access& access,
   EtcdConnection etcd(access, transport);
   absl::Status status =
       plan.has_log() ? ReadLeases(etcd, state) : absl::OkStatus();
-  if (status.ok() && plan.has_log() && plan.endpoints == 0)
+  if (status.ok() && plan.has_replicated_users())
     status = ReadUsers(etcd, state.users);
-  // Entry format 1 has no users.
-  if (!status.ok() &&
-      (plan.has_replicated_users() || !absl::IsUnimplemented(status)))
-    return status;
+  if (!status.ok()) return status;
   const std::string zero(1, '\0');
   const auto all = CallEtcd(
       etcd,

@@ -50,9 +50,8 @@ constexpr uint64_t kEventsMax = 5'000'000;
 // So often in a row a node may report ready, and then fail a request.
 constexpr int kFalseReadyMax = 8;
 
-// A new cluster has the latest entry format, and all its voters.
+// A new cluster has all its voters.
 Plan ForNewCluster(Plan plan) {
-  plan.entry_format = 0;
   plan.is_grown = false;
   return plan;
 }
