@@ -69,8 +69,10 @@ Time Admission::DeadlineOf(const WaitingWrite& write) const {
 Time Admission::ExpiryOf(const WaitingWrite& write) const {
   if (!write.has_deadline) return DeadlineOf(write);
   const Duration timeout = TimeoutOf(write);
-  // With less time than the last write took, it would commit only after its client has left.
-  const Duration least = std::min(latency_ * 5 / 4, timeout * 3 / 4);
+  // With less time than the last write took, it would commit only after its client has left. But
+  // one that was very late says little about the next.
+  const Duration least = std::min(
+      latency_ * 5 / 4, std::max(timeout * 3 / 4, window_.allowed_latency()));
   return DeadlineOf(write) -
          std::max(std::min(TimeToCommit(), timeout / 3), least);
 }

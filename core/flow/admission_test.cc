@@ -203,6 +203,32 @@ TEST_F(AdmissionTest, ABurstAtAnIdleDistantClusterWaitsForNoRound) {
   }
 }
 
+TEST_F(AdmissionTest, ABurstAtAnIdleSlowClusterDoesNotTimeOut) {
+  time_per_byte_ =
+      3'500;  // Little more than half of what an idle node assumes.
+  clients_ = {{.sender = {.connection = 1}}};
+  for (const int delay_ms : {300, 900, 1'200, 1'500}) {
+    delay_ = delay_ms * kMillisecond;
+    Run(60 * kSecond);
+    for (int i = 0; i < 200; ++i) Send(0);
+    Run(30 * kSecond);
+    EXPECT_EQ(clients_[0].tally.served, 200) << delay_ms;
+    EXPECT_EQ(clients_[0].tally.late, 0) << delay_ms;
+  }
+}
+
+TEST_F(AdmissionTest, ABaselineNearTheTimeoutLeavesTimeForTheBytes) {
+  time_per_byte_ = 100;
+  clients_ = {{.per_second = 20}};
+  for (const int baseline_ms : {2'800, 3'000, 3'200}) {
+    range_ = {baseline_ms * kMillisecond, baseline_ms * kMillisecond};
+    delay_ = range_->least + 600 * kMillisecond;
+    Run(30 * kSecond);
+    Run(30 * kSecond);
+    EXPECT_EQ(clients_[0].tally.refused, 0) << baseline_ms;
+  }
+}
+
 TEST_F(AdmissionTest, TheRateOfAWindowThatStillGrowsRefusesNothing) {
   time_per_byte_ = 10;
   delay_ = 500 * kMillisecond;
@@ -472,7 +498,7 @@ TEST_F(AdmissionTest, ClientsThatDoNotStateTheirTimeoutsStillGetTheCapacity) {
 }
 
 TEST_F(AdmissionTest, NoWriteIsAdmittedWithLessTimeThanTheLastOneTook) {
-  for (const int percent : {20, 40, 60}) {
+  for (const int percent : {20, 40, 60, 70, 80}) {
     delay_ = kTimeout / 100 * percent;
     clients_.resize(1);
     clients_[0].per_second = 400;

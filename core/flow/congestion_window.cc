@@ -43,17 +43,19 @@ void CongestionWindow::SetCluster(const LatencyRange& range, int members) {
   members_ = std::max(members, 1);
   range_ = range;
   const Duration latency = baseline();
-  // A queue must not make writes time out.
-  const Duration most = std::clamp(latency / 8 * 9, timeout_ / 3 * 2, timeout_);
+  // A queue must not make writes time out, so it gets half of what the baseline leaves.
+  const Duration most = std::min((latency + timeout_) / 2, timeout_);
   // The baseline lacks the time that each hop takes for the bytes of a round.
   const Duration hops = std::min(latency, target_);
   allowed_ = std::max(target_, std::min(2 * latency + hops, most));
 }
 
-// A burst usually reaches all nodes at once, so they share the target.
+// A burst usually reaches all nodes at once, so they share the target. The rate is only assumed,
+// and a slower cluster should still commit the burst before the timeout.
 size_t CongestionWindow::IdleBytes() const {
+  const Duration spare = std::min(2 * baseline(), timeout_ / 3);
   const Duration time =
-      std::clamp(2 * baseline(), target_ / members_, allowed_);
+      std::clamp(std::max(baseline(), spare), target_ / members_, allowed_);
   return static_cast<size_t>(time / time_per_byte_);
 }
 

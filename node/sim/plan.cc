@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "core/modes.h"
+#include "node/config/config.pb.h"
 #include "sim/choice/decision.h"
 
 namespace distdb::node_sim {
@@ -309,6 +310,15 @@ void MakeLoadLight(Settings& draw, Plan& plan) {
        {"window", "election_timeout_ms", "request_timeout_ms"})
     plan.settings.erase(limit);
   plan.actions.clear();
+  // The property is about puts that the idle cluster commits well within their deadline. A clump
+  // passes the bottleneck three times, and two clumps may meet.
+  const Duration clump_time = 4 * plan.network.latency +
+                              6 * load.slow_sync_time +
+                              3 * load.clump * kSecond / load.capacity;
+  const Duration timeout = NodeConfig().request_timeout_ms() * kMillisecond;
+  if (clump_time > timeout / 3 * 2)
+    plan.settings["request_timeout_ms"] =
+        absl::StrCat(load.deadline / kMillisecond);
 }
 
 // A run has only bursts, or also the other faults of load, or also the ordinary transient faults.
@@ -494,7 +504,7 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
                   plan.endpoints == 0;
   if (draw.Below(kLoadOneIn) == 4 || options.overload) {
     DrawLoad(draw, plan);
-    if (draw.Below(3) == 2) {
+    if (draw.Below(3) == 2 || getenv("LIGHT")) {
       MakeLoadLight(draw, plan);
     } else {
       DrawLoadActions(chooser, draw, plan);
