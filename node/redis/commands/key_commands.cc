@@ -145,9 +145,9 @@ TaskPtr ParseKeys(CommandArguments& arguments) {
 
 TaskPtr ParseList(CommandArguments& arguments) {
   uint32_t limit = 0;
-  if (!absl::EqualsIgnoreCase(arguments[3], "all") &&
-      (!absl::SimpleAtoi(arguments[3], &limit) || limit < 1 ||
-       limit > kListLimitMax)) {
+  const bool is_long = absl::EqualsIgnoreCase(arguments[3], "all");
+  if (!is_long && (!absl::SimpleAtoi(arguments[3], &limit) || limit < 1 ||
+                   limit > kListLimitMax)) {
     return MakeError(absl::StrCat("ERR limit ", Quote(arguments[3]),
                                   ": must be between 1 and ", kListLimitMax));
   }
@@ -155,11 +155,12 @@ TaskPtr ParseList(CommandArguments& arguments) {
   if (!freshness.ok()) {
     return MakeError(absl::StrCat("ERR ", freshness.status().message()));
   }
-  return MakeList({.prefix = std::move(arguments[1]),
-                   .start = std::move(arguments[2]),
-                   .limit = limit,
-                   .at_least = freshness->at_least,
-                   .stale = freshness->stale});
+  List list{.prefix = std::move(arguments[1]),
+            .start = std::move(arguments[2]),
+            .limit = limit,
+            .at_least = freshness->at_least,
+            .stale = freshness->stale};
+  return is_long ? MakeLongList(std::move(list)) : MakeList(std::move(list));
 }
 
 TaskPtr ParseScan(CommandArguments& arguments, const CommandContext& context) {

@@ -184,17 +184,17 @@ class ListTask : public Single {
   }
 };
 
-// A page that is as long as a reply may be, read in slices.
-class LongListTask : public Task {
+// Reads a range of keys in slices, until it ends or the reply is full.
+class SlicedTask : public Task {
  public:
-  explicit LongListTask(List list)
+  explicit SlicedTask(List list)
       : Task(Access::kReadAlone), list_(std::move(list)) {
     list_.limit = kSliceKeys;
   }
 
   ReadSpan Span() const override { return ReadSpan::kSlices; }
   size_t reply_bytes() const override {
-    return Task::reply_bytes() + entries_.size();
+    return Task::reply_bytes() + elements_.size();
   }
 
   void Start(std::vector<PartRequest>& requests) override {
@@ -207,74 +207,71 @@ class LongListTask : public Task {
       AppendStatus(from.status, reply());
       return Finish();
     }
-    for (const KeyValue& entry : from.entries) {
-      AppendBulk(entry.key, entries_);
-      AppendBulk(entry.value, entries_);
-    }
-    count_ += from.entries.size();
-    if (from.more && !from.entries.empty() &&
-        entries_.size() < kReplyBytesMax) {
+    for (const KeyValue& entry : from.entries) Take(entry);
+    if (from.more && !from.entries.empty() && !IsFull()) {
       list_.start = KeyAfter(from.entries.back().key);
       return Start(requests);
     }
-    AppendArrayHeader(1 + 2 * count_, reply());
-    AppendInteger(from.more ? 1 : 0, reply());
-    reply().append(std::exchange(entries_, {}));
+    if (BeginReply(count_, from.more)) reply().append(elements_);
+    std::string().swap(elements_);
     Finish();
   }
 
+ protected:
+  bool IsFull() const { return elements_.size() > kReplyBytesMax; }
+  void AddElement(absl::string_view text) {
+    AppendBulk(text, elements_);
+    ++count_;
+  }
+
  private:
+  virtual void Take(const KeyValue& entry) = 0;
+  // Returns whether the elements follow.
+  virtual bool BeginReply(size_t elements, bool has_more) = 0;
+
   List list_;
-  std::string entries_;
+  std::string elements_;
   size_t count_ = 0;
 };
 
-// Goes through all keys with the pattern's prefix, page by page.
-class KeysTask : public Task {
+// A page that is as long as a reply may be.
+class LongListTask : public SlicedTask {
  public:
-  explicit KeysTask(std::string pattern)
-      : Task(Access::kReadAlone), pattern_(std::move(pattern)) {}
-
-  ReadSpan Span() const override { return ReadSpan::kSlices; }
-
-  void Start(std::vector<PartRequest>& requests) override {
-    RequestPage("", requests);
-  }
-
-  void HandleReply(uint32_t /*part*/, Reply from,
-                   std::vector<PartRequest>& requests) override {
-    if (!from.status.ok()) {
-      AppendStatus(from.status, reply());
-      return Finish();
-    }
-    for (const KeyValue& entry : from.entries) {
-      if (!MatchesGlob(pattern_, entry.key)) continue;
-      AppendBulk(entry.key, keys_);
-      ++count_;
-    }
-    if (keys_.size() > kReplyBytesMax) {
-      AppendError("ERR the reply is too large: use SCAN", reply());
-      return Finish();
-    }
-    if (from.more && !from.entries.empty()) {
-      return RequestPage(KeyAfter(from.entries.back().key), requests);
-    }
-    AppendArrayHeader(count_, reply());
-    reply().append(keys_);
-    Finish();
-  }
+  using SlicedTask::SlicedTask;
 
  private:
-  void RequestPage(std::string start, std::vector<PartRequest>& requests) {
-    requests.push_back({0, List{.prefix = GlobPrefix(pattern_),
-                                .start = std::move(start),
-                                .limit = kSliceKeys,
-                                .keys_only = true}});
+  void Take(const KeyValue& entry) override {
+    AddElement(entry.key);
+    AddElement(entry.value);
+  }
+  bool BeginReply(size_t elements, bool has_more) override {
+    AppendArrayHeader(1 + elements, reply());
+    AppendInteger(has_more ? 1 : 0, reply());
+    return true;
+  }
+};
+
+// Goes through all keys with the pattern's prefix.
+class KeysTask : public SlicedTask {
+ public:
+  explicit KeysTask(std::string pattern)
+      : SlicedTask({.prefix = GlobPrefix(pattern), .keys_only = true}),
+        pattern_(std::move(pattern)) {}
+
+ private:
+  void Take(const KeyValue& entry) override {
+    if (MatchesGlob(pattern_, entry.key)) AddElement(entry.key);
+  }
+  bool BeginReply(size_t elements, bool /*has_more*/) override {
+    if (IsFull()) {
+      AppendError("ERR the reply is too large: use SCAN", reply());
+      return false;
+    }
+    AppendArrayHeader(elements, reply());
+    return true;
   }
 
   std::string pattern_;
-  std::string keys_;
-  size_t count_ = 0;
 };
 
 }  // namespace
@@ -330,8 +327,11 @@ TaskPtr MakeKeys(std::string pattern) {
 }
 
 TaskPtr MakeList(List list) {
-  if (list.limit == 0) return std::make_unique<LongListTask>(std::move(list));
   return std::make_unique<ListTask>(std::move(list));
+}
+
+TaskPtr MakeLongList(List list) {
+  return std::make_unique<LongListTask>(std::move(list));
 }
 
 }  // namespace distdb

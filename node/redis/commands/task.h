@@ -206,6 +206,8 @@ TaskPtr MakeGet(Get get);
 TaskPtr MakeKeys(std::string pattern);
 // DISTDB.LIST.
 TaskPtr MakeList(List list);
+// The same with the limit ALL, in place of `list.limit`.
+TaskPtr MakeLongList(List list);
 
 }  // namespace distdb
 
