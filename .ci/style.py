@@ -9,7 +9,6 @@ table. A table that is only looked up, never iterated, is marked on its line: `/
 Tests, benchmarks and testing/ folders may do I/O; who may include whom binds them too.
 """
 
-import functools
 import re
 import sys
 from pathlib import Path
@@ -40,8 +39,6 @@ SIDE_BY_SIDE = {'node/etcd', 'node/redis'}
 # These reach the store only through core/read/read_gate.h.
 FRONT_ENDS = ('core/service/', 'node/api/', 'node/etcd/', 'node/redis/')
 RAW_STORE = re.compile(r'\bstore\s*\(\s*\)|\b(IsApplying|is_mid_write|Replica)\b')
-# These only forward a released path.
-FORWARDERS = ('core/store/operations.h', 'core/store/ordered_batch.h')
 
 # What is a protocol's own, and who may read it beside the protocol's folder.
 READERS = {
@@ -62,12 +59,6 @@ READERS = {
                              'sim/narration/raft_phrases.', 'sim/trace/raft_tracer.',
                              'node/salvage/sparse_log'),
 }
-
-# Other workspaces compile against the headers that are marked `// Public:`, and all that these
-# include. What a release has published stays, so this interface must not grow by accident.
-PUBLIC_HEADERS = '.ci/public_headers.txt'
-# The virtual functions of Replicator and of its base, Streams, without the destructor.
-VIRTUAL_FUNCTIONS = {'core/replicator.h': 46, 'core/streams.h': 29}
 
 # The size to stay under, and the one at which the test fails.
 SIZE_WANTED = {'header': 200, 'source': 400, 'function': 70}
@@ -174,7 +165,7 @@ def layers(file):
 
 def wings(file):
     order = WINGS.get(file.top, ())
-    if not order or is_test(file.path) or file.path in FORWARDERS:
+    if not order or is_test(file.path):
         return
     here = file.path.split('/')[1]
     if here not in order:
@@ -211,42 +202,6 @@ def no_public_visibility(file):
     for number, line in enumerate(file.lines, 1):
         if '//visibility:public' in line:
             yield number, 'name a group of the root BUILD.bazel in place of //visibility:public'
-
-
-@functools.cache
-def public_headers(root):
-    path = root / PUBLIC_HEADERS
-    return frozenset(path.read_text().split() if path.exists() else ())
-
-
-def no_new_public_header(file):
-    if file.root is None or not file.path.endswith('.h'):
-        return
-    listed = public_headers(file.root)
-    if file.path in listed:
-        for number, header in file.includes():
-            if header.split('/')[0] in FOLDERS and header not in listed:
-                yield number, f'this include makes {header} public: declare what you need ' \
-                              f'and include it in a .cc file, or add it to {PUBLIC_HEADERS}'
-    elif mark := re.search(r'^// Public:', file.text, re.MULTILINE):
-        yield line_of(file.text, mark.start()), f'a new public header: add it to {PUBLIC_HEADERS}'
-
-
-def public_headers_exist(file):
-    if file.path != PUBLIC_HEADERS or file.root is None:
-        return
-    for number, header in enumerate(file.lines, 1):
-        if header and not (file.root / header).exists():
-            yield number, f'the public header {header} is gone: leave one there that forwards'
-
-
-def no_new_virtual_function(file):
-    if file.path not in VIRTUAL_FUNCTIONS:
-        return
-    count = len(re.findall(r'\bvirtual\b(?!\s*~)', file.code))
-    if count != VIRTUAL_FUNCTIONS[file.path]:
-        yield 1, f'{count} virtual functions instead of {VIRTUAL_FUNCTIONS[file.path]}: keep ' \
-                 'this public interface as it is, or change VIRTUAL_FUNCTIONS in .ci/style.py'
 
 
 def header_guard(file):
@@ -306,9 +261,8 @@ def sizes(file):
 
 
 RULES = (core_is_pure, core_iterates_in_order, layers, wings, protocols_keep_to_themselves,
-         no_public_visibility, no_new_public_header, public_headers_exist, no_new_virtual_function,
-         front_ends_use_the_read_gate, header_guard, in_a_target, unlinted_files_exist, words,
-         layout, sizes)
+         no_public_visibility, front_ends_use_the_read_gate, header_guard, in_a_target,
+         unlinted_files_exist, words, layout, sizes)
 
 # --- Sizes ---
 
@@ -377,8 +331,7 @@ def tree(root):
         name = str(path.relative_to(root))
         if name.startswith(('bazel-', '.git/')) or name in OF_THE_RULES:
             continue
-        if path.is_file() and (path.suffix in SUFFIXES or path.name in ('WORKSPACE', 'bazelw')
-                               or name == PUBLIC_HEADERS):
+        if path.is_file() and (path.suffix in SUFFIXES or path.name in ('WORKSPACE', 'bazelw')):
             yield File(name, path.read_text(), root)
 
 

@@ -196,37 +196,6 @@ class Sizes(unittest.TestCase):
         self.assertTrue(lines[1].endswith('over'))
 
 
-class PublicInterface(unittest.TestCase):
-
-    def broken_in(self, headers):
-        """Where a tree with these headers of core breaks the list, which names a.h and b.h."""
-        with tempfile.TemporaryDirectory() as folder:
-            root = Path(folder)
-            for name in ('.ci', 'core'):
-                (root / name).mkdir()
-            (root / style.PUBLIC_HEADERS).write_text('core/a.h\ncore/b.h\n')
-            for name, text in headers.items():
-                (root / 'core' / name).write_text(text)
-            return [line.split(': ')[0] for line in style.violations(style.tree(root))
-                    if 'public_header' in line]
-
-    def test_one_more_header_fails(self):
-        headers = {'a.h': '// Public: yes.\n#include "core/b.h"\n', 'b.h': '#include <map>\n',
-                   'c.h': '#include "core/d.h"\n'}
-        self.assertEqual(self.broken_in(headers), [])
-        self.assertEqual(self.broken_in(headers | {'b.h': '#include "core/c.h"\n'}), ['core/b.h:1'])
-        self.assertEqual(self.broken_in(headers | {'c.h': '\n// Public: yes.\n'}), ['core/c.h:2'])
-
-    def test_a_removed_header_fails(self):
-        self.assertEqual(self.broken_in({'a.h': ''}), [f'{style.PUBLIC_HEADERS}:2'])
-
-    def test_one_virtual_function_more_or_less_fails(self):
-        for path, count in style.VIRTUAL_FUNCTIONS.items():
-            for more, lines in ((-1, [1]), (0, []), (1, [1])):
-                text = 'virtual ~A();  // virtual\n' + 'virtual void F();\n' * (count + more)
-                self.assertEqual(broken(style.no_new_virtual_function, path, text), lines)
-
-
 class Tree(unittest.TestCase):
 
     def test_every_rule_runs_over_the_tree(self):

@@ -4,8 +4,6 @@
 // reconfiguration (Members::formats), which holds for all entries behind it. Before
 // that, a replica applies an entry of a later format as earlier releases do. So not
 // even a Byzantine member can make the replicas of a mixed cluster diverge.
-//
-// Public: programs of other workspaces include this header, and what it names.
 
 #ifndef DISTDB_CORE_ENTRY_FORMAT_H_
 #define DISTDB_CORE_ENTRY_FORMAT_H_

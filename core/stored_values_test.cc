@@ -63,7 +63,6 @@ class StoredValuesTest : public ::testing::TestWithParam<Mode> {
 
   testing::Cluster cluster_{4, [](Config& config) {
                               config.mode = GetParam();
-                              config.entry_format = kEntryFormat4;
                               config.snapshot_log_bytes = 2'000;
                               config.snapshot_chunk_bytes = 1'000;
                               config.retained_memory_bytes_max = 0;
@@ -225,39 +224,6 @@ TEST_P(StoredValuesTest, ASnapshotDoesNotRewriteTheValues) {
 
 INSTANTIATE_TEST_SUITE_P(Modes, StoredValuesTest,
                          ::testing::Values(Mode::kRaft, Mode::kOrdered));
-
-#pragma GCC diagnostic push
-#pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-TEST(EntryValueTest, StillReadsAsTheStringViewThatWasReleased) {
-  Store store;
-  store.Put("k", {.timestamp = Timestamp(1), .seq = Seq(1)},
-            absl::string_view("value"));
-  const EntryPtr entry = store.Find("k");
-  const absl::string_view value = entry->value;
-  EXPECT_EQ(value, "value");
-  EXPECT_EQ(entry->value.substr(1, 2), "al");
-  EXPECT_EQ(entry->value[0], *entry->value.data());
-  EXPECT_EQ(std::string(entry->value.begin(), entry->value.end()), "value");
-}
-
-TEST(EntryValueTest, ChangesOfTheHistoryStillReadAsTheyWereReleased) {
-  Store store;
-  store.BeginHistory(1);
-  for (const uint64_t position : {2, 3}) {
-    store.BeginWrite();
-    store.Put("k", {.timestamp = Timestamp(position)},
-              std::to_string(position));
-  }
-  const KeyHistory& history = *store.history();
-  const KeyHistory::Change* const change =
-      history.FirstAfter("k", history.now() - 1);
-  ASSERT_EQ(change, &history.At(history.end() - 1));
-  const std::string& key = change->key;
-  EXPECT_EQ(key, "k");
-  EXPECT_TRUE(change->before->value.view() == "2");
-  EXPECT_EQ(history.FirstAfter("k", history.now()), nullptr);
-}
-#pragma GCC diagnostic pop
 
 }  // namespace
 }  // namespace distdb

@@ -55,11 +55,6 @@ std::string ValueView::MustRead() const {
   return bytes;
 }
 
-absl::string_view ValueView::Plain() const {
-  DISTDB_CHECK(!is_stored(), "a stored value is read with std::string(value)");
-  return bytes_;
-}
-
 bool ValueView::AreEqual(const ValueView& a, const ValueView& b) {
   if (a.is_stored() && b.is_stored())
     return a.stored_->digest == b.stored_->digest;

@@ -145,23 +145,7 @@ class ValueView {
     return a == ValueView(absl::string_view(b));
   }
 
-  // Entry::value was released as an absl::string_view. So programs of other workspaces may still
-  // use it as one, unless it is stored, which it is only in entry format 4.
-  // NOLINTNEXTLINE(google-explicit-constructor)
-  [[deprecated("use std::string(value)")]] operator absl::string_view() const {
-    return Plain();
-  }
-  [[deprecated]] const char* data() const { return Plain().data(); }
-  [[deprecated]] const char* begin() const { return Plain().begin(); }
-  [[deprecated]] const char* end() const { return Plain().end(); }
-  [[deprecated]] char operator[](size_t at) const { return Plain()[at]; }
-  [[deprecated]] absl::string_view substr(
-      size_t at, size_t count = absl::string_view::npos) const {
-    return Plain().substr(at, count);
-  }
-
  private:
-  absl::string_view Plain() const;
   static bool AreEqual(const ValueView& a, const ValueView& b);
 
   absl::string_view bytes_;

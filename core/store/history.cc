@@ -264,27 +264,6 @@ std::optional<KeyChange> KeyHistory::ChangeAfter(absl::string_view key,
   return found;
 }
 
-const KeyHistory::Change& KeyHistory::Unpack(const KeyChange& change) const {
-  unpacked_.erase(unpacked_.begin(),
-                  unpacked_.lower_bound(ChangeAt(first()).offset));
-  Change& copy = unpacked_[change.offset];
-  static_cast<KeyChange&>(copy) = change;
-  copy.key.assign(change.key.data(), change.key.size());
-  if (!change.before.has_value()) {
-    copy.before.reset();
-  } else if (!copy.before.has_value() ||
-             KeyVersionView(*copy.before) != *change.before) {
-    copy.before = Version{change.before->value, change.before->lineage};
-  }
-  return copy;
-}
-
-const KeyHistory::Change* KeyHistory::FirstAfter(absl::string_view key,
-                                                 Revision revision) const {
-  const std::optional<KeyChange> change = ChangeAfter(key, revision);
-  return change.has_value() ? &Unpack(*change) : nullptr;
-}
-
 uint64_t KeyHistory::FirstOf(Revision revision) const {
   if (changes_.empty() || revision > newest_revision_) return end();
   if (changes_.RevisionOf(first()) >= revision) return first();

@@ -216,27 +216,6 @@ class KeyHistory {
   // The keys whose last change deletes them. The store has the other changed keys in order.
   const absl::btree_set<std::string>& deleted() const { return deleted_; }
 
-  // The released form of ChangeAt and ChangeAfter, for programs of other workspaces. The history
-  // keeps an unpacked copy of each result while it has that change.
-  struct Change : KeyChange {
-    std::string key;
-    std::optional<Version> before;
-
-    Change* operator&() { return this; }  // NOLINT(google-runtime-operator)
-    const Change* operator&() const {
-      return this;
-    }  // NOLINT(google-runtime-operator)
-    friend bool operator==(const Change& a, const Change& b) {
-      return a.revision == b.revision && a.key == b.key &&
-             a.deletes == b.deletes && a.before == b.before;
-    }
-  };
-  [[deprecated("use ChangeAt")]] const Change& At(uint64_t number) const {
-    return Unpack(ChangeAt(number));
-  }
-  [[deprecated("use ChangeAfter")]] const Change* FirstAfter(
-      absl::string_view key, Revision revision) const;
-
   // From a snapshot: first all changes in their order.
   void Restore(Revision revision, absl::string_view key, bool deletes,
                const std::optional<KeyVersionView>& before);
@@ -280,7 +259,6 @@ class KeyHistory {
   uint64_t SetLast(absl::string_view key, uint64_t number);
   // Sets its offsets, and its previous change if that is in memory.
   void Add(KeyChange change);
-  const Change& Unpack(const KeyChange& change) const;
   uint64_t OffsetOf(Revision revision) const;
   Revision FirstNeeded() const;
   void NoteGrowth(uint64_t number, int delta);
@@ -309,7 +287,6 @@ class KeyHistory {
   int64_t entry_time_ = 0;
   int64_t timed_since_ = INT64_MAX;
   mutable std::shared_ptr<std::multimap<Revision, Reader>> pins_;
-  mutable std::map<uint64_t, Change> unpacked_;  // By offset.
   std::deque<Mark> marks_;  // One a minute, where something has changed.
 };
 
