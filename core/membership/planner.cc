@@ -40,26 +40,6 @@ bool AreTooFewUp(const MembersView& view) {
   return (view.applied.voters & view.up).size() < VotersNeeded(view);
 }
 
-// Whether all know that members may change. After the first change, with a history or
-// with a later entry format, the handshake refuses a release that does not.
-absl::Status CheckReleases(const MembersView& view, NodeId changed) {
-  if (view.applied.number > 0 || view.mode != Mode::kRaft || view.has_history ||
-      view.entry_format > kFirstEntryFormat) {
-    return absl::OkStatus();
-  }
-  const NodeSet others = view.applied.All().Without(changed);
-  const NodeSet away = Minus(others, view.up);
-  if (!away.empty()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        Names(away),
-        " may run an older release without membership changes: start it first, "
-        "or if its machine is lost, replace it: distdb members replace ",
-        (*away.begin()).value() + 1));
-  }
-  return CheckNoneIsOld(Minus(others, view.can_reconfigure),
-                        "without membership changes");
-}
-
 // Why that member cannot be told to lead.
 absl::Status CheckTransferee(const MembersView& view, NodeId node) {
   const std::string name = Names(NodeSet::Of(node));
@@ -77,11 +57,7 @@ absl::Status CheckTransferee(const MembersView& view, NodeId node) {
         absl::StrCat("too few voters are up to elect a leader: start ",
                      Names(VotersAway(view)), " first"));
   }
-  if (view.leader == node) return absl::OkStatus();
-  // The leader would hold writes back for a transferee that never answers.
-  const NodeSet both = NodeSet::Of(node).With(view.leader.value_or(node));
-  return CheckNoneIsOld(Minus(both & view.up, view.can_reconfigure),
-                        "without `distdb lead`");
+  return absl::OkStatus();
 }
 
 // Why the members cannot change now, whatever is asked for.
@@ -93,9 +69,6 @@ absl::Status CheckMoment(const MembersView& view, NodeId changed) {
         away.empty() ? ""
                      : absl::StrCat(": ", NamesAre(away),
                                     " down, and a quorum must be up")));
-  }
-  if (absl::Status status = CheckReleases(view, changed); !status.ok()) {
-    return status;
   }
   if (view.last.number != view.applied.number) {
     return absl::UnavailableError(
@@ -166,10 +139,7 @@ absl::StatusOr<ChangeMembers> DraftUpgrade(const MembersView& view,
       return status;
     return ChangeMembers{ListAgain(NamedMembers(view), any)};
   }
-  // The command of an earlier release asks for the latest format that it knows.
-  const uint32_t earliest =
-      view.mode == Mode::kOrdered ? kEntryFormat3 : kEntryFormat2;
-  if (format < earliest || format > LatestEntryFormat(view.mode) ||
+  if (format < kEntryFormat4 || format > LatestEntryFormat(view.mode) ||
       format <= view.entry_format) {
     return absl::FailedPreconditionError(
         absl::StrCat("the cluster has entry format ", view.entry_format,
@@ -183,10 +153,8 @@ absl::StatusOr<ChangeMembers> DraftUpgrade(const MembersView& view,
     return FormatSupportedBy(view, node) < format;
   });
   // In mode ordered --yes overrides this: a Byzantine member can claim any release.
-  if (view.mode == Mode::kRaft) {
-    status.Update(CheckNoneIsOld(
-        cluster.outdated, absl::StrCat("without entry format ", format)));
-  }
+  if (view.mode == Mode::kRaft)
+    status.Update(CheckNoneIsOld(cluster.outdated, format));
   status.Update(CheckSafeguards(view.mode, request, cluster));
   if (Minus(cluster.voters & view.up, cluster.outdated).size() <
       VotersNeeded(view)) {
@@ -241,14 +209,12 @@ MembersView ViewOf(const Replica& replica, const Tracker& tracker,
       .up = up,
       .lacking = HealthOf(replica, up, now).lacking,
       .expected = replica.Members().Where(is_expected),
-      .can_reconfigure = up,
       // Without a leader, a command asks a node whose configuration is current.
       .leader = tracker.IsJoining()
                     ? std::nullopt
                     : LeadershipOf(replica).value_or(Leadership()).leader,
       .entry_format = replica.EntryFormat(),
       .supported_formats = std::move(formats),
-      .has_history = replica.store().history() != nullptr,
       .lacks_views = replicator.LacksViews()};
 }
 

@@ -30,16 +30,14 @@ struct MembersView {
   Mode mode;
   const Tracker& tracker;
   const Members& applied;
-  const Members& last;      // The last one in its log.
-  NodeSet up;               // Includes the node itself.
-  NodeSet lacking;          // Up, but without their data or not yet admitted.
-  NodeSet expected;         // New machines that have not started yet.
-  NodeSet can_reconfigure;  // By the release that they run.
+  const Members& last;  // The last one in its log.
+  NodeSet up;           // Includes the node itself.
+  NodeSet lacking;      // Up, but without their data or not yet admitted.
+  NodeSet expected;     // New machines that have not started yet.
   std::optional<NodeId> leader;
   uint32_t entry_format = kFirstEntryFormat;
   // Of the nodes that are up: the latest entry format that each supports.
   std::map<NodeId, uint32_t> supported_formats;
-  bool has_history = false;
   bool lacks_views = false;
 };
 // Assumes that all nodes that are `connected` run this release.

@@ -89,20 +89,10 @@ TEST_F(PlannerTest, AChangeNeedsAQuorumOfThePresentVotersToo) {
   EXPECT_TRUE(Refuses({Verb::kRemove, 4}, "3 of 4 voters must be up"));
 }
 
-TEST_F(PlannerTest, TheFirstChangeInRaftNeedsEveryMembersRelease) {
-  members_.number = 0;
-  view_.mode = Mode::kRaft;
-  view_.entry_format = kFirstEntryFormat;
-  view_.can_reconfigure = members_.voters;
-  EXPECT_EQ(Plan({Verb::kAdd, 5, {"new"}}), absl::OkStatus());
-  view_.up = NodeSet::FirstN(3);
-  EXPECT_TRUE(Refuses({Verb::kAdd, 5, {"new"}}, "may run an older release"));
-}
-
 TEST_F(PlannerTest, OnlyAnUpToDateVoterThatCanBeElectedIsToldToLead) {
   members_.observers = NodeSet::Of(NodeId(4));
   members_.listeners = NodeSet::Of(NodeId(5));
-  view_.can_reconfigure = view_.up = members_.All().Without(NodeId(3));
+  view_.up = members_.All().Without(NodeId(3));
   view_.lacking = NodeSet::Of(NodeId(2));
   EXPECT_EQ(Plan({Verb::kLead, 2}), absl::OkStatus());
   EXPECT_TRUE(Refuses({Verb::kLead, 5}, "is an observer"));
@@ -118,7 +108,8 @@ TEST_F(PlannerTest, AnUpgradeGoesForwardToAKnownFormatAndNeedsALeader) {
   for (const uint32_t format : {kEntryFormat3, kLatestEntryFormat + 1})
     EXPECT_TRUE(Refuses({Verb::kUpgrade, format}, "has entry format 3"));
   view_.entry_format = kFirstEntryFormat;
-  EXPECT_TRUE(Refuses({Verb::kUpgrade, kEntryFormat2}, "has entry format 1"));
+  for (const uint32_t format : {kEntryFormat2, kEntryFormat3})
+    EXPECT_TRUE(Refuses({Verb::kUpgrade, format}, "has entry format 1"));
   view_.lacks_views = true;
   EXPECT_EQ(Plan({Verb::kUpgrade, kFirstEntryFormat}), absl::OkStatus());
   view_.leader.reset();

@@ -4,7 +4,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/string_view.h"
 #include "core/membership/node_names.h"
 #include "core/modes.h"
 #include "core/types.h"
@@ -50,8 +49,7 @@ absl::Status CheckRemoval(const ModeRow& mode, NodeId node,
 }
 
 absl::Status CheckFormatSwitch(uint32_t format, const Availability& cluster) {
-  absl::Status status = CheckNoneIsOld(
-      cluster.outdated, absl::StrCat("without entry format ", format));
+  absl::Status status = CheckNoneIsOld(cluster.outdated, format);
   const NodeSet down = DownAmong(cluster.members, cluster);
   if (!down.empty()) {
     status.Update(absl::FailedPreconditionError(
@@ -79,11 +77,12 @@ absl::Status CheckSafeguards(Mode mode, const ChangeRequest& request,
   }
 }
 
-absl::Status CheckNoneIsOld(NodeSet old, absl::string_view which_release) {
+absl::Status CheckNoneIsOld(NodeSet old, uint32_t format) {
   if (old.empty()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      Names(old), old.size() == 1 ? " runs" : " run", " an older release ",
-      which_release, ": upgrade ", old.size() == 1 ? "it" : "them", " first"));
+  return absl::FailedPreconditionError(
+      absl::StrCat(Names(old), old.size() == 1 ? " runs" : " run",
+                   " an older release without entry format ", format,
+                   ": upgrade ", old.size() == 1 ? "it" : "them", " first"));
 }
 
 }  // namespace distdb::membership

@@ -6,8 +6,9 @@
 #ifndef DISTDB_CORE_MEMBERSHIP_SAFEGUARDS_H_
 #define DISTDB_CORE_MEMBERSHIP_SAFEGUARDS_H_
 
+#include <cstdint>
+
 #include "absl/status/status.h"
-#include "absl/strings/string_view.h"
 #include "core/config.h"
 #include "core/membership/listing.h"
 #include "core/node_set.h"
@@ -27,8 +28,8 @@ struct Availability {
 absl::Status CheckSafeguards(Mode mode, const ChangeRequest& request,
                              const Availability& cluster);
 
-// Fails unless `old` is empty: the nodes that run a release `which_release`, as in "without X".
-absl::Status CheckNoneIsOld(NodeSet old, absl::string_view which_release);
+// Fails unless `old` is empty: the nodes that run a release without that entry format.
+absl::Status CheckNoneIsOld(NodeSet old, uint32_t format);
 
 }  // namespace distdb::membership
 

@@ -67,9 +67,8 @@ struct Handshake {
   uint64_t process = 0;
   uint64_t linked_process = 0;
   bool linked_process_lives = false;
-  // Whether it reads Part, UnderWay, Neighbours and Relayed.
+  // Always set, and read only by release beb9458.
   bool takes_parts = false;
-  // Whether it reads what is written where there is a history (core/store/history.h).
   bool knows_history = false;
   // Whether its members may change, as its log says (core/members.h).
   bool knows_members = false;

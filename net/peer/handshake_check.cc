@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/entry_format.h"
 #include "core/types.h"
 #include "net/codec/frame.h"
 
@@ -70,11 +71,11 @@ absl::Status CheckHandshake(const Handshake& ours, const Handshake& theirs,
                                                       " identifies itself as ",
                                                       NameOf(theirs.node)));
   }
-  if (context.has_history && !theirs.knows_history) {
+  if (theirs.entry_format < kEntryFormat4) {
     return absl::FailedPreconditionError(absl::StrCat(
         NameOf(theirs.node),
-        " runs an older release without the MVCC history, which this cluster "
-        "keeps for etcd clients: start it with this release"));
+        " runs a release before 2027.1, which cannot share a cluster with this "
+        "one: start it with release 2027.1 or this release"));
   }
   if (theirs.entry_format < context.entry_format) {
     return absl::FailedPreconditionError(absl::StrCat(
@@ -85,8 +86,8 @@ absl::Status CheckHandshake(const Handshake& ours, const Handshake& theirs,
   if (context.have_changed && !theirs.knows_members) {
     return absl::FailedPreconditionError(absl::StrCat(
         NameOf(theirs.node),
-        " runs an older release without membership changes, and this cluster's "
-        "membership has changed: start it with this release"));
+        " is configured without membership changes, but this cluster's "
+        "membership has changed: set admin_key in its configuration"));
   }
   if (!context.dialled.has_value() && !context.introducing) {
     return CheckDialler(ours, theirs, context);

@@ -20,10 +20,7 @@ struct HandshakeContext {
   std::optional<NodeId> proven;
   // We have dialled, for an introduction.
   bool introducing = false;
-  // What this cluster writes can be read only by nodes that know of histories.
-  bool has_history = false;
-  // Who belongs to this cluster. Where they have changed, only nodes that know of such
-  // changes take part.
+  // Who belongs to this cluster. Once that has changed, a peer must be configured for changes.
   NodeSet members;
   bool have_changed = false;
   uint32_t entry_format =

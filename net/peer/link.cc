@@ -153,14 +153,12 @@ void Link::QueueRecords(const AddressRecords& records) {
 }
 
 void Link::QueueNeighbours(const Neighbours& neighbours) {
-  if (takes_parts_ && HasRoom(1, /*is_bulk=*/false)) {
-    outbox_.Add(neighbours);
-  }
+  if (HasRoom(1, /*is_bulk=*/false)) outbox_.Add(neighbours);
 }
 
 void Link::QueueRelayed(const Relayed& relayed) {
   const size_t bytes = relayed.messages.size();
-  if (!takes_parts_ || bytes + kRelayOverheadMax > options_.frame_bytes_max ||
+  if (bytes + kRelayOverheadMax > options_.frame_bytes_max ||
       !HasRoom(bytes, relayed.has_payload)) {
     return;
   }
@@ -361,8 +359,6 @@ std::optional<Link::Failure> Link::HandleHandshake(const Handshake& theirs) {
       ours_.introduction || theirs.introduction || spans_epochs();
   // Set before the owner is told, as it may send at once.
   state_ = introduces ? State::kIntroducing : State::kUp;
-  takes_parts_ = theirs.takes_parts;
-  if (takes_parts_) outbox_.CutPayloads();
   const absl::Status agreed = owner_->OnHandshake(this, theirs);
   if (!agreed.ok()) {
     const LinkProblem problem =
@@ -438,7 +434,7 @@ void Link::Look() {
 void Link::TellOfPayloads(bool are_under_way) {
   if (told_there_ == are_under_way) return;
   told_there_ = are_under_way;
-  if (takes_parts_) outbox_.Add(UnderWay{are_under_way});
+  outbox_.Add(UnderWay{are_under_way});
 }
 
 bool Link::AreUnderWay() {

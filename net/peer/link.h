@@ -127,8 +127,7 @@ class Link : public FdHandler {
   // the queue is full or they are no valid frame. Requires that a handshake has come.
   void QueueRecords(const AddressRecords& records);
 
-  // The same for these, where the other side reads them and the frame and the queue
-  // have room.
+  // The same for these, where the frame and the queue have room.
   void QueueNeighbours(const Neighbours& neighbours);
   void QueueRelayed(const Relayed& relayed);
 
@@ -195,7 +194,6 @@ class Link : public FdHandler {
   std::vector<Message> batch_;
   size_t handled_ = 0;
   bool has_unread_frames_ = false;  // Its time was up.
-  bool takes_parts_ = false;        // The other side.
   std::string parts_;               // Of a frame that has come in part.
   Outbox outbox_;
   flow::InTransit in_transit_;

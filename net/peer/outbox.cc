@@ -76,7 +76,7 @@ void Outbox::CloseBatch() {
 void Outbox::MoveOne() {
   const std::string& frame = waiting_.front();
   size_t bytes = frame.size() - cut_;
-  if (cut_ == 0 && (!cuts_ || bytes <= kPartBytes)) {
+  if (cut_ == 0 && bytes <= kPartBytes) {
     AppendToLine(frame);
   } else {
     bytes = std::min(bytes, kPartBytes);

@@ -5,8 +5,8 @@
 //   payloads, where much waits ──► Fill(bytes) ──►
 //
 // What is in the line leaves as it stands. Payloads wait beside it until the link
-// asks for more of them, and keep their order. A large one is cut into parts where the
-// other side takes them, and what is short leaves between two of these.
+// asks for more of them, and keep their order. A large one is cut into parts, and what is
+// short leaves between two of these.
 
 #ifndef DISTDB_NET_PEER_OUTBOX_H_
 #define DISTDB_NET_PEER_OUTBOX_H_
@@ -24,9 +24,6 @@ namespace distdb {
 
 class Outbox {
  public:
-  // The other side takes parts.
-  void CutPayloads() { cuts_ = true; }
-
   // A message as AppendMessage encodes it.
   void Add(absl::string_view message, bool is_bulk);
   // Behind all that is in the line.
@@ -58,7 +55,6 @@ class Outbox {
   void CloseBatch();
   void MoveOne();
 
-  bool cuts_ = false;
   ByteQueue line_;     // Frames with their prefix.
   std::string batch_;  // The frame that collects this turn's messages.
   bool batch_has_payload_ = false;

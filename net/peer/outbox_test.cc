@@ -61,20 +61,16 @@ std::vector<uint64_t> ReadAll(Outbox& outbox, size_t step) {
 }
 
 TEST(OutboxTest, WhatIsShortOvertakesWhatIsLong) {
-  for (const bool cuts : {false, true}) {
-    Outbox outbox;
-    if (cuts) outbox.CutPayloads();
-    Add(1, 1'000'000, outbox);
-    Add(2, 100, outbox);
-    Add(3, 0, outbox);
-    EXPECT_EQ(ReadAll(outbox, 1), (std::vector<uint64_t>{3, 1, 2})) << cuts;
-    EXPECT_EQ(outbox.size(), 0u);
-  }
+  Outbox outbox;
+  Add(1, 1'000'000, outbox);
+  Add(2, 100, outbox);
+  Add(3, 0, outbox);
+  EXPECT_EQ(ReadAll(outbox, 1), (std::vector<uint64_t>{3, 1, 2}));
+  EXPECT_EQ(outbox.size(), 0u);
 }
 
 TEST(OutboxTest, WhatIsShortLeavesBetweenTwoParts) {
   Outbox outbox;
-  outbox.CutPayloads();
   Add(1, 1'000'000, outbox);
   outbox.Fill(1);
   EXPECT_LT(outbox.line().size(), 20'000u) << "no more than a part";
@@ -95,7 +91,6 @@ TEST(OutboxTest, WhatIsSmallLeavesInOneFrameAndInOrder) {
 
 TEST(OutboxTest, ManySmallPayloadsWaitToo) {
   Outbox outbox;
-  outbox.CutPayloads();
   std::vector<uint64_t> sent;
   for (uint64_t seq = 1; seq <= 1000; ++seq) {
     Add(seq, 1000, outbox);

@@ -157,7 +157,6 @@ class Mesh : public PeerLinks, public Link::Owner {
   NodeSet Others() const { return members_.Without(options_.self); }
 
   void OnSecured(Link* link, Handshake& ours) override;
-  bool HasHistory() const;
   bool HaveChanged() const;
   absl::Status OnHandshake(Link* link, const Handshake& theirs) override;
   void OnMessage(Link* link, Message message) override;
@@ -491,10 +490,6 @@ void Mesh::StandAside() {
   }
 }
 
-bool Mesh::HasHistory() const {
-  return options_.has_history != nullptr && options_.has_history();
-}
-
 bool Mesh::HaveChanged() const {
   return options_.have_members_changed != nullptr &&
          options_.have_members_changed();
@@ -515,7 +510,6 @@ absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
                      {.dialled = FindPeer(link),
                       .proven = link->proven_peer(),
                       .introducing = introducing,
-                      .has_history = HasHistory(),
                       .members = members_,
                       .have_changed = HaveChanged(),
                       .entry_format = options_.entry_format()});
@@ -539,8 +533,6 @@ absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
   }
   if (introducing || theirs.introduction) return absl::OkStatus();
   Peer& peer = PeerOf(node);
-  peer.stats.knows_history = theirs.knows_history;
-  peer.stats.knows_members = theirs.knows_members;
   peer.stats.entry_format = theirs.entry_format;
   if (peer.link.get() != link) {
     // The newest wins: the peer knows better than we that the old one is dead.

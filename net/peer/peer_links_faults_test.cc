@@ -54,23 +54,24 @@ TEST_F(PeerLinksTest, HandshakesThatDisagreeAreRefusedOnBothSides) {
   }
 }
 
-// Nodes of earlier releases do not say that they know of histories.
-TEST_F(PeerLinksTest, WhereThereIsAHistoryEarlierReleasesAreRefused) {
-  for (const bool has_history : {false, true}) {
+TEST_F(PeerLinksTest, APeerWithoutEntryFormat4IsRefusedInEveryCluster) {
+  for (uint32_t format = kFirstEntryFormat; format <= kEntryFormat4; ++format) {
     nodes_.clear();
     endpoints_.clear();
     listeners_.clear();
     MakeNodes(2);
-    PeerLinksOptions options = OptionsFor(0);
-    options.has_history = [has_history] { return has_history; };
-    Start(0, std::move(options));
-    const UniqueFd earlier = Connect(0);
-    Write(earlier, HandshakeOf(1, 2));
+    Start(0);
+    const UniqueFd peer = Connect(0);
+    Write(peer, HandshakeOf(1, 2, format));
     const TestObserver& observer = nodes_[0].observer;
     ASSERT_TRUE(RunUntil(
         [&] { return observer.ups > 0 || !observer.reports.empty(); }));
-    EXPECT_EQ(observer.ups, has_history ? 0 : 1);
-    EXPECT_EQ(observer.HasReport(LinkProblem::kRefused), has_history);
+    ASSERT_EQ(observer.ups, format == kEntryFormat4 ? 1 : 0);
+    if (observer.ups > 0) continue;
+    EXPECT_TRUE(observer.HasReport(LinkProblem::kRefused));
+    EXPECT_NE(observer.reports.front().what.find(
+                  "node-2 runs a release before 2027.1"),
+              std::string::npos);
   }
 }
 
@@ -317,7 +318,7 @@ TEST_F(PeerLinksTest, BothSidesAreToldOfPayloadsThatTakeLong) {
                                      .node = NodeId(1),
                                      .epoch = Epoch(1),
                                      .nodes = 2,
-                                     .takes_parts = true}),
+                                     .entry_format = kLatestEntryFormat}),
                hello);
   AppendFramed(EncodeFrame(UnderWay{true}), hello);
   Write(slow, hello);

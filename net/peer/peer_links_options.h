@@ -59,8 +59,6 @@ struct PeerLinksOptions {
   // Whether peers pass on messages between others that have no link to each other.
   // Never with Byzantine nodes: a relay could forge messages.
   bool relays = false;
-  // Whether this node has a history, and talks to nobody who does not know of it. Null: no.
-  std::function<bool()> has_history;
   // Called on other threads for the names among the addresses.
   Resolver::Ask look_up = LookUpHost;
 

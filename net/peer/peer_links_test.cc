@@ -414,6 +414,7 @@ TEST_F(PeerLinksTest, AHandshakeInTheClearEndsNoNode) {
     sent.cluster_id = "test";
     sent.epoch = Epoch(1);
     sent.nodes = 2;
+    sent.entry_format = kLatestEntryFormat;
     const UniqueFd socket = Connect(0);
     WriteFrame(socket, sent);
     ReadToTheEnd(socket);

@@ -248,12 +248,14 @@ class PeerLinksTest : public ::testing::Test {
     return all;
   }
 
-  static std::string HandshakeOf(uint32_t node, uint32_t nodes) {
+  static std::string HandshakeOf(uint32_t node, uint32_t nodes,
+                                 uint32_t entry_format = kLatestEntryFormat) {
     std::string stream;
     AppendFramed(EncodeFrame(Handshake{.cluster_id = "test",
                                        .node = NodeId(node),
                                        .epoch = Epoch(1),
-                                       .nodes = nodes}),
+                                       .nodes = nodes,
+                                       .entry_format = entry_format}),
                  stream);
     return stream;
   }

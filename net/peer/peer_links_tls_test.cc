@@ -229,7 +229,8 @@ TEST_F(TwiceTest, OneLiarCannotPushANodeAside) {
                 .nodes = 4,
                 .process = 100,
                 .linked_process = 7,
-                .linked_process_lives = true};
+                .linked_process_lives = true,
+                .entry_format = kLatestEntryFormat};
   const std::string said = Framed(lie);
   for (int i = 0; i < 3; ++i) {
     UniqueFd socket;
@@ -261,7 +262,8 @@ TEST_F(TwiceTest, ARestartedNodeIsNotKeptOutByALinkThatWasNeverClosed) {
                  .node = NodeId(1),
                  .epoch = Epoch(1),
                  .nodes = 2,
-                 .process = 1};
+                 .process = 1,
+                 .entry_format = kLatestEntryFormat};
   ASSERT_TRUE(mute->Write(Framed(last)).ok());
   ASSERT_TRUE(RunUntil([&] { return nodes_[0].observer.ups == 1; }));
   Start(1, OptionsFor(1, 2));
@@ -279,7 +281,8 @@ TEST_F(TwiceTest, NorByWhatWasStillOnItsWayWhenItEnded) {
                        .node = NodeId(1),
                        .epoch = Epoch(1),
                        .nodes = 2,
-                       .process = 1};
+                       .process = 1,
+                       .entry_format = kLatestEntryFormat};
   ASSERT_TRUE(last_life->Write(Framed(last)).ok());
   ASSERT_TRUE(RunUntil([&] { return nodes_[0].observer.ups == 1; }));
   Start(1, OptionsFor(1, 2));
@@ -358,8 +361,11 @@ TEST_F(SecuredLinksTest, AProvenNodeMayNotSpeakForAnother) {
 TEST_F(SecuredLinksTest, AnotherClusterOrEpochIsRefusedWhateverTheKey) {
   MakeNodes(2);
   StartSecured(0);
-  const Handshake good{
-      .cluster_id = "test", .node = NodeId(1), .epoch = Epoch(1), .nodes = 2};
+  const Handshake good{.cluster_id = "test",
+                       .node = NodeId(1),
+                       .epoch = Epoch(1),
+                       .nodes = 2,
+                       .entry_format = kLatestEntryFormat};
   Handshake cluster = good;
   cluster.cluster_id = "other";
   Handshake epoch = good;
@@ -494,7 +500,8 @@ class RetiredKeyTest : public SecuredLinksTest {
                               .node = NodeId(peer),
                               .epoch = Epoch(1),
                               .nodes = 3,
-                              .introduction = introduction};
+                              .introduction = introduction,
+                              .entry_format = kLatestEntryFormat};
     stream.Write(Framed(handshake) + Framed(AddressRecords{{"record"}}))
         .IgnoreError();
     const TestObserver& observer = nodes_[1].observer;

@@ -36,10 +36,8 @@ struct PeerStats {
   size_t queued_bytes = 0;
   Duration round_trip = 0;  // The last measured; 0: none yet.
   Vitals vitals;            // As it told them last.
-  // Handshake::knows_history, of the last link. False: there was none yet.
-  bool knows_history = false;
-  bool knows_members = false;  // The same.
-  uint32_t entry_format = 0;   // The same.
+  // Handshake::entry_format, of the last link. 0: there was none yet.
+  uint32_t entry_format = 0;
 
   // A link keeps the order, so the peer has sent what arrives from now on no earlier than this.
   Time SentAfter() const { return std::max(since, last_answered); }

@@ -161,26 +161,6 @@ TEST(BadCommandLineTest, SaysThatNobodyListens) {
   EXPECT_THAT(get.err, HasSubstr(absl::StrCat(port)));
 }
 
-// Where DISTDB.PUT takes no expiry, no key may be written without one.
-TEST(BadCommandLineTest, SaysThatANodeIsTooOldForAnExpiry) {
-  const UniqueFd listener = Listen({"127.0.0.1", 0}).value();
-  Program put({DistdbPath(), "put", "k", "v", "--expires_in=1s",
-               absl::StrCat("--addr=127.0.0.1:", *LocalPort(listener))});
-  const auto await = [](int fd) {
-    pollfd wait{fd, POLLIN, 0};
-    return poll(&wait, 1, static_cast<int>(kTestPatience / kMillisecond)) == 1;
-  };
-  ASSERT_TRUE(await(listener.get()));
-  const UniqueFd socket(accept(listener.get(), nullptr, nullptr));
-  ASSERT_TRUE(await(socket.get()));
-  const absl::string_view answer =
-      "-ERR wrong number of arguments for 'distdb.put' command\r\n";
-  ASSERT_EQ(WriteSome(socket, answer)->bytes, answer.size());
-  EXPECT_EQ(put.Wait(), (ChildExit{1, 0}));
-  EXPECT_THAT(put.Err(), HasSubstr("nothing was written: this node runs an "
-                                   "older release"));
-}
-
 class BadConfigTest : public ::testing::Test {
  protected:
   BadConfigTest() {
@@ -352,8 +332,11 @@ class StrangerTest : public ::testing::Test {
   }
 
   Handshake GoodHandshake() const {
-    return Handshake{kProtocolVersion, PeersClusterId(config_), NodeId(1),
-                     Epoch(1), 4};
+    return {.cluster_id = PeersClusterId(config_),
+            .node = NodeId(1),
+            .epoch = Epoch(1),
+            .nodes = 4,
+            .entry_format = kLatestEntryFormat};
   }
   static std::string Framed(const Frame& frame) {
     std::string stream;

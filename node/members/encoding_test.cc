@@ -39,7 +39,7 @@ class MembershipTest : public ::testing::Test {
       member.set_peer_address(absl::StrCat("10.0.0.", id, ":7101"));
       member.set_client_address(absl::StrCat("10.0.0.", id, ":7001"));
     }
-    list_.voters = up_ = know_ = NodeSet::FirstN(4);
+    list_.voters = up_ = NodeSet::FirstN(4);
     tracker_ = std::make_unique<membership::Tracker>(Mode::kRaft, NodeId(0),
                                                      RosterOf(config_), 0);
   }
@@ -65,7 +65,6 @@ class MembershipTest : public ::testing::Test {
             .last = list_,
             .up = up_,
             .lacking = NodeSet(),
-            .can_reconfigure = know_,
             .leader = NodeId(0)};
   }
   absl::StatusOr<std::variant<ChangeMembers, LetLead>> Ask(
@@ -85,7 +84,6 @@ class MembershipTest : public ::testing::Test {
   std::unique_ptr<membership::Tracker> tracker_;
   Members list_;
   NodeSet up_;
-  NodeSet know_;
 };
 
 TEST_F(MembershipTest, EachChangeMakesTheNextList) {
@@ -112,34 +110,12 @@ TEST_F(MembershipTest, AnObserverComesAndGoesAndNeverCounts) {
   EXPECT_EQ(list_.voters, NodeSet::FirstN(4));
   EXPECT_TRUE(list_.listeners.empty());
   up_.Insert(NodeId(4));
-  know_ = up_;
   EXPECT_EQ(Next({"REMOVE", "4"}).voters, NodeSet::FirstN(3));
   EXPECT_EQ(Next({"REMOVE", "5"}).All(), NodeSet::FirstN(4));
 }
 
-TEST_F(MembershipTest, TheLeadPassesOnlyBetweenNodesThatKnowHow) {
-  know_.Erase(NodeId(2));
-  EXPECT_THAT(Refusal({"LEAD", "3"}),
-              HasSubstr("node 3 runs an older release"));
-  EXPECT_TRUE(Ask({"LEAD", "2"}).ok());
-  know_.Erase(NodeId(0));  // The leader.
-  EXPECT_THAT(Refusal({"LEAD", "2"}),
-              HasSubstr("node 1 runs an older release"));
-  EXPECT_THAT(Refusal({"LEAD", "3"}),
-              HasSubstr("nodes 1 and 3 run an older release"));
-  EXPECT_TRUE(Ask({"LEAD", "1"}).ok());
-}
-
 TEST_F(MembershipTest, NothingBeginsThatTooFewWouldEnd) {
   up_ = NodeSet::FirstN(3);
-  EXPECT_THAT(Refusal({"REMOVE", "1"}), HasSubstr("start it first"));
-  know_.Erase(NodeId(1));
-  EXPECT_THAT(Refusal({"REMOVE", "4"}),
-              HasSubstr("node 2 runs an older release"));
-  know_.Erase(NodeId(2));
-  EXPECT_THAT(Refusal({"REMOVE", "4"}),
-              HasSubstr("nodes 2 and 3 run an older release"));
-  know_ = up_;
   EXPECT_EQ(Next({"REMOVE", "4"}).voters, NodeSet::FirstN(3));
   list_.number = 1;
   up_ = NodeSet::FirstN(2);
@@ -161,7 +137,7 @@ TEST_F(MembershipTest, WhatCostsSafetyIsToBeMeant) {
 
 TEST_F(MembershipTest, ToReplaceAnObserverThatIsUpCostsOnlyItsClients) {
   list_ = Next({"OBSERVE", "5", DrawKey(), "", "", kNow});
-  up_ = know_ = NodeSet::FirstN(5);
+  up_ = NodeSet::FirstN(5);
   EXPECT_THAT(
       Refusal({"REPLACE", "5", DrawKey(), "", "", kNow}),
       HasSubstr("node 5 is up, and replacing it would disconnect its clients"));
@@ -288,7 +264,7 @@ TEST_F(MembershipTest, AnUpgradeWaitsForAllMembersUnlessTheOperatorInsists) {
   EXPECT_THAT(refusal("YES"), HasSubstr("3 voters must be up"));
 }
 
-TEST_F(MembershipTest, TheCommandOfAnEarlierReleaseUpgradesToItsOwnFormat) {
+TEST_F(MembershipTest, EveryOldFormatUpgradesOnlyToFormat4) {
   config_.set_mode(ORDERED);
   membership::MembersView view = View();
   const auto drafted = [&](const std::string& format) {
@@ -299,13 +275,12 @@ TEST_F(MembershipTest, TheCommandOfAnEarlierReleaseUpgradesToItsOwnFormat) {
   for (const uint32_t from : {1, 2, 3}) {
     view.entry_format = from;
     EXPECT_EQ(drafted("2"), 0u);
-    EXPECT_EQ(drafted("3"), from < 3 ? 1u : 0u);
+    EXPECT_EQ(drafted("3"), 0u);
     EXPECT_EQ(drafted("4"), 1u);
     EXPECT_EQ(drafted("5"), 0u);
   }
   view.entry_format = kFirstEntryFormat;
   view.supported_formats[NodeId(3)] = kEntryFormat3;
-  EXPECT_EQ(drafted("3"), 1u);
   EXPECT_EQ(drafted("4"), 0u);
   const ClusterListing listing = ReadListing(MembersText(config_, view));
   EXPECT_EQ(listing.members.at(3).supported_format, kEntryFormat4);
@@ -314,10 +289,9 @@ TEST_F(MembershipTest, TheCommandOfAnEarlierReleaseUpgradesToItsOwnFormat) {
 
 TEST_F(MembershipTest, WithTwoOfFiveDownEitherCanBeRemoved) {
   list_.voters = NodeSet::FirstN(5);
-  up_ = know_ = NodeSet::FirstN(3);
+  up_ = NodeSet::FirstN(3);
   for (const bool is_new : {false, true}) {
     membership::MembersView view = View();
-    view.has_history = !is_new;
     if (is_new) view.entry_format = kLatestEntryFormat;
     for (const char* node : {"4", "5"})
       EXPECT_EQ(ReadMembersRequest(view, {"REMOVE", node}).status(),

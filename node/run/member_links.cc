@@ -277,9 +277,6 @@ membership::MembersView MemberLinks::View() const {
   const PeerLinks& links = peers_.links();
   membership::MembersView view =
       ViewOf(local_.replica(), *tracker_, links.Up(), EventLoop::ReadClock());
-  view.can_reconfigure = view.up.Where([&](NodeId node) {
-    return node == self() || links.Stats(node).knows_members;
-  });
   for (const NodeId peer : links.Up())
     view.supported_formats[peer] = links.Stats(peer).entry_format;
   return view;

@@ -37,9 +37,6 @@ PeerLinksOptions PeerPortOptions(const NodeConfig& config,
   // All nodes have to reach a leader. But a Byzantine relay could forge what it passes on.
   options.relays = replica.replicator().Leads().has_value() &&
                    !RowOf(replica.config().mode).survives_liars;
-  options.has_history = [&replica] {
-    return replica.store().history() != nullptr;
-  };
   options.entry_format = [&replica] { return replica.EntryFormat(); };
   // A message has a payload of the largest size, or an entry of a snapshot.
   options.frame_bytes_max =

@@ -97,10 +97,9 @@ std::optional<Members> MembersCommand::Step(const Replica& replica,
                                             NodeSet connected) {
   if (has_succeeded_) return std::nullopt;
   if (command_ == nullptr) Launch();
-  membership::MembersView view =
+  const membership::MembersView view =
       ViewOf(replica, machines_.tracker({replica.config().self}), connected,
              run_.now());
-  view.has_history = true;  // So no node that is down can be of an old release.
   std::optional<Members> next;
   const Command::Step step = command_->step();
   switch (step) {
