@@ -20,8 +20,6 @@ class LiveStatus final : public ReplicaStatus {
     bool has_log = true;
     // Returns null while the node is loading.
     std::function<const Replica*()> replica;
-    // Whether the handshakes of all members say that they can keep an MVCC history.
-    std::function<bool()> all_know_history;
     // Whether this is a new endpoint, whose clients should retry until its grant is committed.
     std::function<bool()> awaits_first_grant = [] { return false; };
   };
@@ -39,10 +37,6 @@ class LiveStatus final : public ReplicaStatus {
   bool HasLog() const override { return sources_.has_log; }
   bool HasGrants() const override {
     return !IsLoading() && replica()->grants() != nullptr;
-  }
-  bool MayKeepHistory() const override {
-    return !IsLoading() && HasLog() &&
-           (HistoryIsSupported(*replica()) || sources_.all_know_history());
   }
   uint32_t FirstFormat() const override {
     return IsLoading() ? kFirstEntryFormat

@@ -47,8 +47,6 @@ class ReplicaStatus {
   // Whether the mode orders all writes in one log, and so has transactions. This never changes.
   virtual bool HasLog() const = 0;
   virtual bool HasGrants() const = 0;
-  // Whether the store has an MVCC history, or all members can start one.
-  virtual bool MayKeepHistory() const = 0;
   // Of the first entry of the log, and of new ones (core/entry_format.h).
   virtual uint32_t FirstFormat() const = 0;
   virtual uint32_t Format() const = 0;

@@ -19,7 +19,6 @@ class FakeStatus : public ReplicaStatus {
   bool HasData() const override { return has_data_; }
   bool HasLog() const override { return has_log_; }
   bool HasGrants() const override { return has_grants_; }
-  bool MayKeepHistory() const override { return may_keep_history_; }
   uint32_t FirstFormat() const override {
     return first_format_.value_or(format_);
   }
@@ -41,7 +40,6 @@ class FakeStatus : public ReplicaStatus {
   bool has_data_ = true;
   bool has_log_ = true;
   bool has_grants_ = false;
-  bool may_keep_history_ = true;
 
  private:
   const Store& store() const override { return store_; }

@@ -123,15 +123,6 @@ NodeSet AwaitedForVoteRecovery(const Replica& replica, NodeSet up) {
       [up](NodeId node) { return !up.Contains(node); });
 }
 
-bool HistoryIsSupported(const Replica& replica) {
-  // Every release with this mode, format or reconfiguration has MVCC history.
-  if (replica.config().mode == Mode::kOrdered) return true;
-  const Members* const members = replica.replicator().LastMembers();
-  return replica.store().history() != nullptr ||
-         replica.EntryFormat() > kFirstEntryFormat ||
-         (members != nullptr && members->number > 0);
-}
-
 bool HasItsData(const Replica& replica) {
   return HasAllProvenData(replica) && !HasNothingOfWhatIsTold(replica);
 }

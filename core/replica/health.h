@@ -60,10 +60,6 @@ bool HasItsData(const Replica& replica);
 // The same, but an empty node disregards peers that are too few to prove that there is data.
 bool HasAllProvenData(const Replica& replica);
 
-// Whether the replica's state shows that all members can keep an MVCC history. If not,
-// only their handshakes tell.
-bool HistoryIsSupported(const Replica& replica);
-
 }  // namespace distdb
 
 #endif  // DISTDB_CORE_REPLICA_HEALTH_H_

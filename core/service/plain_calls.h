@@ -1,9 +1,6 @@
 // PlainCalls: etcd's KV calls on a store without an MVCC history. That is a store
-// in mode bracha or broadcast, or in mode raft while a member runs a release that
-// has no history.
-//
-// A call that reads and writes is optimistic. It reads locally, commits only if the
-// keys that it read are unchanged, and otherwise starts again.
+// in mode bracha or broadcast. In the other modes it serves only a serializable
+// read at a node that has no leader, and so cannot start the history.
 
 #ifndef DISTDB_CORE_SERVICE_PLAIN_CALLS_H_
 #define DISTDB_CORE_SERVICE_PLAIN_CALLS_H_
@@ -11,7 +8,6 @@
 #include <cstdint>
 #include <functional>
 
-#include "absl/status/statusor.h"
 #include "core/command.h"
 #include "core/etcd/request.h"
 #include "core/service/host.h"
@@ -24,13 +20,11 @@ namespace distdb::service {
 
 class PlainCalls {
  public:
-  static constexpr int kAttemptsMax = 100;
-
   // The pointers outlive it.
   PlainCalls(Host* host, Steps* steps, Reads* reads)
       : host_(*host), steps_(*steps), reads_(*reads) {}
 
-  // A read, put, delete or transaction that has passed CheckPlainSupport.
+  // A read, put or delete that has passed CheckPlainSupport.
   void Handle(const Context& context, Request request);
 
   // The log index of the last applied write, which stands in for the revision.
@@ -39,15 +33,10 @@ class PlainCalls {
   uint64_t index() const { return index_; }
 
  private:
-  using OnCommit = std::function<void(const StoreView& view,
-                                      absl::StatusOr<Response> response)>;
-
   // On an error the stream fails, and `then` is not called.
   using OnWritten =
       std::function<void(const StoreView& view, const Reply& reply)>;
   void Execute(const Context& context, Command write, OnWritten then);
-  // Returns `serve`, but the stream fails instead if the MVCC history has begun by then.
-  ReadGate::Serve WhilePlain(StreamId stream, auto serve);
   PlainReader Reader(const StoreView& view) const {
     return {&*view, host_.status().HasLog()};
   }
@@ -57,14 +46,10 @@ class PlainCalls {
   void Count(const StoreView& view, StreamId stream, const ReadNeeds& again,
              etcd::KeyRange rest, int64_t count);
   void Put(const Context& context, etcd::Put put);
-  void Swap(const StoreView& view, const Context& context, etcd::Put put);
   // Deletes the keys that the range has now. Others may add some before that
   // commits, so a range takes two passes.
   void Delete(const StoreView& view, const Context& context,
-              const etcd::DeleteRange& range, int passes,
-              etcd::DeleteAnswer done);
-  void Commit(const StoreView& view, const Context& context,
-              const etcd::Txn& txn, int attempt, const OnCommit& then);
+              const etcd::KeyRange& range, int passes, int64_t deleted);
 
   Host& host_;
   Steps& steps_;

@@ -18,12 +18,12 @@ namespace {
 
 class PlainCallsTest : public ::testing::Test, public TestNode {
  protected:
-  PlainCallsTest() { may_keep_history_ = false; }
+  PlainCallsTest() { has_log_ = false; }
 
-  // The replica answers each command with `status`, and executes no transaction.
+  // The replica answers each command with `status`.
   absl::Status ErrorOf(Request request, const absl::Status& status = {}) {
     service_.Handle(++last_stream_, {}, std::move(request));
-    for (int i = 0; i < PlainCalls::kAttemptsMax; ++i) {
+    for (int i = 0; i < 2; ++i) {
       for (const auto& command : service_.TakeCommands())
         service_.OnReply({.request = command.request, .status = status});
     }
@@ -38,19 +38,16 @@ class PlainCallsTest : public ::testing::Test, public TestNode {
   PlainReader reader_{&store_, /*has_log=*/true};
 };
 
-TEST_F(PlainCallsTest, AWriteFailsWithTheReplicaOrAfterTooManyConflicts) {
+TEST_F(PlainCallsTest, AWriteFailsWithTheReplica) {
   EXPECT_EQ(ErrorOf(etcd::Put{"a"}, NoSpace()), NoSpace());
-  EXPECT_TRUE(absl::IsAborted(ErrorOf(etcd::Put{.key = "a", .prev_kv = true})));
 }
 
 TEST_F(PlainCallsTest, RefusesAResponseThatIsTooLarge) {
   for (const char* key : {"a", "b"})
     store_.Put(key, NextVersion(),
                std::string(PlainReader::kBytesMax / 2, 'x'));
-  EXPECT_TRUE(absl::IsInvalidArgument(ErrorOf(Read{{all_}})));
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      ErrorOf(Transact{{.success = {{etcd::Range{all_}}}}})));
-  EXPECT_TRUE(absl::IsInvalidArgument(ErrorOf(etcd::DeleteRange{all_, true})));
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(ErrorOf(Read{{all_}, /*serializable=*/true})));
 }
 
 TEST_F(PlainCallsTest, NamesTheFirstFieldThatItDoesNotSupport) {
@@ -58,14 +55,22 @@ TEST_F(PlainCallsTest, NamesTheFirstFieldThatItDoesNotSupport) {
   EXPECT_EQ(ErrorOf(read).message().find("`revision`"), 0u);
 }
 
-TEST_F(PlainCallsTest, ANodeWithoutItsDataServesNothing) {
-  has_data_ = false;
-  EXPECT_TRUE(
-      absl::IsUnavailable(ErrorOf(Read{{all_}, /*serializable=*/true})));
+TEST_F(PlainCallsTest, ALogWithoutALeaderReportsIndexesUntilTheHistoryBegins) {
+  has_log_ = true;
+  has_leader_ = false;
+  Fill(1);
+  service_.OnDelivered({.position = position_});
+  const Read read{{all_}, /*serializable=*/true};
+  ASSERT_EQ(ErrorOf(read), absl::OkStatus());
+  EXPECT_EQ(responses_[last_stream_].at(0).revision, position_);
+  EXPECT_EQ(store_.history(), nullptr);
+  service_.Handle(++last_stream_, {}, read);
+  store_.BeginHistory(1);
+  Pass();
+  EXPECT_TRUE(absl::IsUnavailable(errors_[last_stream_]));
 }
 
 TEST_F(PlainCallsTest, AModeWithoutALogServesOnlySerializableReads) {
-  has_log_ = false;
   const etcd::Range range{all_};
   for (const Request& read :
        {Request(Read{range}), Request(Read{{.keys = {"health", "z"}}}),
@@ -79,7 +84,6 @@ TEST_F(PlainCallsTest, AModeWithoutALogServesOnlySerializableReads) {
 }
 
 TEST_F(PlainCallsTest, AModeWithoutALogPassesTheHealthCheckOfEtcdctl) {
-  has_log_ = false;
   const Read check{{.keys = {"health"}}};
   EXPECT_EQ(ErrorOf(check), PermissionDenied());
   const absl::Status draining = absl::UnavailableError("shutting down");
@@ -89,8 +93,7 @@ TEST_F(PlainCallsTest, AModeWithoutALogPassesTheHealthCheckOfEtcdctl) {
 }
 
 TEST_F(PlainCallsTest, AModeWithoutALogHasNoRevision) {
-  has_log_ = false;
-  service_.OnDelivered({.position = 5}, {});
+  service_.OnDelivered({.position = 5});
   EXPECT_EQ(service_.revision(), 0u);
 }
 
@@ -105,12 +108,6 @@ TEST_F(PlainCallsTest, SkipsExpiredKeysAndSortsBeforeItLimits) {
   EXPECT_EQ(*reader_.Keys(all_), (std::vector<std::string>{"b", "c"}));
 }
 
-TEST_F(PlainCallsTest, KeysBeyondAPageDoNotCountTowardsTheLimit) {
-  Fill(PlainReader::kKeysMax / 100);
-  for (int i = 0; i <= 100; ++i)
-    ASSERT_TRUE(reader_.Range({.keys = all_, .limit = 1}).ok());
-}
-
 TEST_F(PlainCallsTest, AHugeRangeIsCountedInSlicesAndNotDeleted) {
   Fill(PlainReader::kKeysMax + 1);
   etcd::KeyRange rest = all_;
@@ -121,14 +118,13 @@ TEST_F(PlainCallsTest, AHugeRangeIsCountedInSlicesAndNotDeleted) {
   EXPECT_TRUE(absl::IsInvalidArgument(ErrorOf(etcd::DeleteRange{all_})));
 }
 
-TEST_F(PlainCallsTest, AWriteThatReadsFirstWaitsForAHalfAppliedWrite) {
+TEST_F(PlainCallsTest, ADeleteWaitsForAHalfAppliedWrite) {
   store_.set_mid_write(true);
-  service_.Handle(1, {}, etcd::Put{.key = "a", .prev_kv = true});
-  service_.Handle(2, {}, etcd::DeleteRange{.keys = {"a"}, .prev_kv = true});
+  service_.Handle(1, {}, etcd::DeleteRange{.keys = {"a"}});
   EXPECT_TRUE(service_.TakeCommands().empty());
   store_.set_mid_write(false);
   service_.gate().Poll();
-  EXPECT_EQ(service_.TakeCommands().size(), 2u);
+  EXPECT_EQ(service_.TakeCommands().size(), 1u);
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,9 +19,7 @@ namespace {
 absl::Status TooMuch(absl::string_view what, const etcd::Range& request) {
   absl::string_view advice =
       "set `limit`, and continue from the last key with a zero byte appended";
-  if (request.keys.IsOne()) {
-    advice = "request fewer keys";  // In one transaction.
-  } else if (request.target != etcd::SortTarget::kKey) {
+  if (request.target != etcd::SortTarget::kKey) {
     advice = "sort by key, or request smaller ranges";
   } else if (request.order == etcd::SortOrder::kDescend) {
     advice = "set `limit`, and continue with the last key as `range_end`";
@@ -49,26 +46,15 @@ etcd::KeyValueView PlainReader::ViewOf(absl::string_view key,
           {.mod_revision = has_log_ ? entry.version.timestamp.value() : 0}};
 }
 
-std::optional<etcd::KeyValueView> PlainReader::Find(
-    absl::string_view key) const {
-  const EntryPtr entry = store_.Find(key);
-  if (entry == nullptr) return std::nullopt;
-  return ViewOf(key, *entry);
-}
-
-bool PlainReader::Charge(size_t bytes) {
-  bytes_ += bytes;
-  return bytes_ <= kBytesMax || bytes_ == bytes;
-}
-
-absl::StatusOr<etcd::RangeAnswer> PlainReader::Range(const etcd::Range& range) {
-  if (range.count_only) return CountAtOnce(range.keys);
+absl::StatusOr<etcd::RangeAnswer> PlainReader::Range(
+    const etcd::Range& range) const {
   const bool is_by_key = range.target == etcd::SortTarget::kKey;
   const bool descends = range.order == etcd::SortOrder::kDescend;
   const size_t limit =
       range.limit <= 0 ? kKeysMax + 1 : static_cast<size_t>(range.limit);
   etcd::Found found;
   size_t count = 0;
+  size_t visited = 0;
   bool is_counted = true;
   const auto is_beyond_page = [&] { return is_by_key && count > limit; };
   auto begin = store_.entries().lower_bound(range.keys.key);
@@ -76,12 +62,12 @@ absl::StatusOr<etcd::RangeAnswer> PlainReader::Range(const etcd::Range& range) {
   while (begin != end) {
     const EntryMap::const_iterator at = is_by_key && descends ? --end : begin++;
     const EntryMap::Item item = *at;
-    is_counted = ++visited_ <= kKeysMax || !is_beyond_page();
+    is_counted = ++visited <= kKeysMax || !is_beyond_page();
     if (!is_counted) break;
     if (!store_.IsLive(item.entry)) continue;
     ++count;
     if (is_beyond_page()) continue;
-    if (++keys_ > kKeysMax)
+    if (count > kKeysMax)
       return TooMuch(absl::StrCat(kKeysMax, " keys"), range);
     if (!range.keys_only) at.CheckLong();
     found.kvs.push_back(ViewOf(item.key, item.entry));
@@ -89,29 +75,16 @@ absl::StatusOr<etcd::RangeAnswer> PlainReader::Range(const etcd::Range& range) {
   ValueReader reader;
   if (!is_by_key) etcd::Sort(range.target, descends, found.kvs, reader);
   if (found.kvs.size() > limit) found.kvs.resize(limit);
-  for (const etcd::KeyValueView& kv : found.kvs) {
-    if (!Charge(kv.key.size() + (range.keys_only ? 0 : kv.value.size())))
-      return TooMuch(absl::StrCat(kBytesMax, " bytes"), range);
-  }
+  size_t bytes = 0;
+  for (const etcd::KeyValueView& kv : found.kvs)
+    bytes += kv.key.size() + (range.keys_only ? 0 : kv.value.size());
+  if (bytes > kBytesMax && found.kvs.size() > 1)
+    return TooMuch(absl::StrCat(kBytesMax, " bytes"), range);
   found.more = count > found.kvs.size();
   found.count = is_counted ? static_cast<int64_t>(count) : 0;
   etcd::RangeAnswer answer = etcd::Copy(found, range.keys_only, reader);
   if (!reader.ok()) return reader.status();
   return answer;
-}
-
-absl::StatusOr<etcd::KeyValue> PlainReader::Previous(
-    const etcd::KeyValueView& kv) {
-  if (Charge(kv.key.size() + kv.value.size())) {
-    ValueReader reader;
-    etcd::KeyValue copy = etcd::Copy(kv, reader);
-    if (!reader.ok()) return reader.status();
-    return copy;
-  }
-  return absl::InvalidArgumentError(
-      absl::StrCat("`prev_kv` exceeds the limit of ", kBytesMax,
-                   " bytes per response; the request was not applied: omit "
-                   "`prev_kv`, or request fewer keys"));
 }
 
 bool PlainReader::Count(etcd::KeyRange& rest, int64_t& count) const {
@@ -125,20 +98,6 @@ bool PlainReader::Count(etcd::KeyRange& rest, int64_t& count) const {
     if (store_.IsLive(at->entry)) ++count;
   }
   return true;
-}
-
-absl::StatusOr<etcd::RangeAnswer> PlainReader::CountAtOnce(
-    etcd::KeyRange range) {
-  etcd::RangeAnswer answer;
-  const size_t before = keys_;
-  for (bool is_all = false; !is_all && keys_ <= kKeysMax;) {
-    is_all = Count(range, answer.count);
-    keys_ = before + static_cast<size_t>(answer.count);
-  }
-  if (keys_ <= kKeysMax) return answer;
-  return absl::InvalidArgumentError(
-      absl::StrCat("a transaction can count at most ", kKeysMax,
-                   " keys; count them in a separate request"));
 }
 
 absl::StatusOr<std::vector<std::string>> PlainReader::Keys(

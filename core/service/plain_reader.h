@@ -8,7 +8,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,12 +30,9 @@ class PlainReader {
   PlainReader(const Store* store, bool has_log)
       : store_(*store), has_log_(has_log) {}
 
-  std::optional<etcd::KeyValueView> Find(absl::string_view key) const;
-
-  // These add to the response, and return InvalidArgument beyond its bounds.
-  // A page of a range with more than kKeysMax keys has no count.
-  absl::StatusOr<etcd::RangeAnswer> Range(const etcd::Range& range);
-  absl::StatusOr<etcd::KeyValue> Previous(const etcd::KeyValueView& kv);
+  // InvalidArgument beyond the bounds of a response. A page of a range with more than
+  // kKeysMax keys has no count. Requires that it is not `count_only`.
+  absl::StatusOr<etcd::RangeAnswer> Range(const etcd::Range& range) const;
 
   // The keys to delete; InvalidArgument beyond kKeysMax.
   absl::StatusOr<std::vector<std::string>> Keys(
@@ -47,15 +43,9 @@ class PlainReader {
 
  private:
   etcd::KeyValueView ViewOf(absl::string_view key, const Entry& entry) const;
-  absl::StatusOr<etcd::RangeAnswer> CountAtOnce(etcd::KeyRange range);
-  // False beyond kBytesMax.
-  bool Charge(size_t bytes);
 
   const Store& store_;
   const bool has_log_;
-  size_t keys_ = 0;
-  size_t bytes_ = 0;
-  size_t visited_ = 0;
 };
 
 }  // namespace distdb::service

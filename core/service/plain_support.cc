@@ -1,8 +1,6 @@
 #include "core/service/plain_support.h"
 
-#include <set>
 #include <variant>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -14,8 +12,7 @@ namespace distdb::service {
 namespace {
 
 constexpr absl::string_view kLatestOnly =
-    "earlier revisions and revision metadata require mode ordered or raft, and "
-    "that all members have been up with this release";
+    "earlier revisions and revision metadata require mode ordered or raft";
 constexpr absl::string_view kReadsFirst =
     "in this mode nodes accept writes without coordination, so the previous "
     "value is unknown; this requires a cluster created with --mode=ordered or "
@@ -25,9 +22,8 @@ constexpr absl::string_view kLocalReadsOnly =
     "writes; ask for a serializable Range (`etcdctl get --consistency=s`), or "
     "use a cluster created with --mode=ordered or --mode=raft";
 constexpr absl::string_view kNoLeases =
-    "leases require mode ordered or raft, and that all members have been up "
-    "with this release. To write an expiring key in this cluster, use the "
-    "Redis API: SET key value EX seconds";
+    "leases require mode ordered or raft. To write an expiring key in this "
+    "cluster, use the Redis API: SET key value EX seconds";
 
 // Keeps the first reason to refuse.
 class Support {
@@ -48,46 +44,29 @@ class Support {
     Refuse(range.max_create_revision != 0, "max_create_revision", kLatestOnly);
   }
   void operator()(const etcd::Put& put) {
-    Refuse(put.prev_kv && !has_log_, "prev_kv", kReadsFirst);
+    Refuse(put.prev_kv, "prev_kv", kReadsFirst);
     Refuse(put.lease != 0, "lease", kNoLeases);
     Refuse(put.ignore_value, "ignore_value",
            "not supported in this cluster; set `value`");
     Refuse(put.ignore_lease, "ignore_lease", kNoLeases);
   }
   void operator()(const etcd::DeleteRange& range) {
-    Refuse(range.prev_kv && !has_log_, "prev_kv", kReadsFirst);
-  }
-  void operator()(const etcd::Txn&) {
-    Refuse(true, "request_txn",
-           "nested transactions are not supported in this cluster");
+    Refuse(range.prev_kv, "prev_kv", kReadsFirst);
   }
   void operator()(const Read& read) {
     (*this)(read.range);
     Refuse(!has_log_ && !read.serializable, "serializable", kLocalReadsOnly);
   }
   void operator()(const Transact& call) {
-    using enum etcd::Compare::Target;
-    Refuse(!has_log_ && etcd::IsReadOnly(call.txn), "txn", kLocalReadsOnly);
-    Refuse(!has_log_, "txn", kReadsFirst);
-    for (const etcd::Compare& each : call.txn.compares) {
-      Refuse(!each.keys.IsOne(), "compare.range_end",
-             "not supported in this cluster; compare each key separately");
-      Refuse(each.target == kLease, "compare.target", kNoLeases);
-      Refuse((each.target == kVersion || each.target == kCreate) &&
-                 each.number != 0,
-             "compare.target", kLatestOnly);
-    }
-    CheckBranch(call.txn.success, "success");
-    CheckBranch(call.txn.failure, "failure");
+    Refuse(etcd::IsReadOnly(call.txn), "txn", kLocalReadsOnly);
+    Refuse(true, "txn", kReadsFirst);
   }
-  void operator()(const CreateWatch& watch) {
-    Refuse(!has_log_, "watch",
+  void operator()(const CreateWatch&) {
+    Refuse(true, "watch",
            "this mode has no total order of writes; watches require a cluster "
            "created with --mode=ordered or --mode=raft. To be notified of "
            "changes in this cluster, use the Redis API: PSUBSCRIBE "
            "__keyspace@0__:PATTERN");
-    Refuse(watch.prev_kv, "prev_kv", kLatestOnly);
-    Refuse(watch.progress_notify, "progress_notify", kLatestOnly);
   }
   void operator()(const CancelWatch&) {}
   void operator()(const RequestProgress&) {}
@@ -105,36 +84,6 @@ class Support {
   void Refuse(bool condition, absl::string_view field, absl::string_view why) {
     if (!condition || !status_.ok()) return;
     status_ = absl::UnimplementedError(absl::StrCat("`", field, "`: ", why));
-  }
-
-  // Refuses what would not be atomic, or would not see its own writes.
-  void CheckBranch(const std::vector<etcd::Operation>& branch,
-                   absl::string_view name) {
-    std::set<absl::string_view> written;
-    bool has_range_end = false;
-    for (const etcd::Operation& each : branch) {
-      std::visit(*this, each.is);
-      if (!status_.ok()) return;
-      if (const auto* put = std::get_if<etcd::Put>(&each.is)) {
-        if (!written.insert(put->key).second)
-          status_ = absl::InvalidArgumentError(
-              "etcdserver: duplicate key given in txn request");
-        continue;
-      }
-      const auto* read = std::get_if<etcd::Range>(&each.is);
-      const etcd::KeyRange& keys =
-          read != nullptr ? read->keys
-                          : std::get<etcd::DeleteRange>(each.is).keys;
-      has_range_end |= !keys.IsOne();
-      Refuse(written.contains(keys.key), name,
-             "this branch writes a key and then reads or deletes it; do only "
-             "one of the two");
-      if (read == nullptr) written.insert(keys.key);
-    }
-    Refuse(
-        has_range_end && !written.empty(), name,
-        "this branch combines a `range_end` with a write, and another client "
-        "could add a key to the range concurrently; list each key separately");
   }
 
   const bool has_log_;

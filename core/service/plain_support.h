@@ -9,7 +9,7 @@
 namespace distdb::service {
 
 // Unimplemented, with the field and the remedy, for a request that needs more.
-// `has_log`: see Host::HasLog.
+// `has_log` (ReplicaStatus::HasLog) matters only for a Read.
 absl::Status CheckPlainSupport(const Request& request, bool has_log);
 
 }  // namespace distdb::service

@@ -85,17 +85,15 @@ absl::Status Service::CheckSupport(const Request& request) const {
               "defined in each node's configuration; create one with `distdb "
               "user NAME`");
   }
-  if (host_.status().MayKeepHistory()) return absl::OkStatus();
-  // An empty store does not show whether the cluster has an MVCC history.
-  if (host_.status().HasLog() && !host_.status().HasData()) {
-    return absl::UnavailableError(
-        "this node is still catching up; use another node");
-  }
-  return CheckPlainSupport(request, host_.status().HasLog());
+  if (!host_.status().HasLog())
+    return CheckPlainSupport(request, /*has_log=*/false);
+  if (!host_.status().IsLoading()) return absl::OkStatus();
+  return absl::UnavailableError(
+      "this node is still catching up; use another node");
 }
 
 bool Service::IsPlain(const Request& request) const {
-  if (!host_.status().MayKeepHistory()) return true;
+  if (!host_.status().HasLog()) return true;
   // Starting the history takes a quorum, which a serializable read must not need.
   const auto* const read = std::get_if<Read>(&request);
   return read != nullptr && read->serializable &&
@@ -198,7 +196,7 @@ void Service::Dispatch(const Context& context, Request&& request) {
         if constexpr (std::is_same_v<Is, CreateWatch> ||
                       std::is_same_v<Is, CancelWatch> ||
                       std::is_same_v<Is, RequestProgress>) {
-          HandleWatch(context, std::move(call), is_plain);
+          HandleWatch(context, std::move(call));
         } else if constexpr (std::is_same_v<Is, Acquire> ||
                              std::is_same_v<Is, Proclaim> ||
                              std::is_same_v<Is, FindOwner>) {
@@ -214,8 +212,7 @@ void Service::Dispatch(const Context& context, Request&& request) {
 }
 
 // These pass no barrier, and the gate keeps their order.
-void Service::HandleWatch(const Context& context, Request request,
-                          bool is_plain) {
+void Service::HandleWatch(const Context& context, Request request) {
   ReadNeeds needs{.freshness = ReadNeeds::Freshness::kLocal,
                   .timeout = ReadNeeds::kNoTimeout};
   if (!std::holds_alternative<CreateWatch>(request))
@@ -224,8 +221,7 @@ void Service::HandleWatch(const Context& context, Request request,
   gate().Read(
       context.stream, std::move(needs),
       [=, this](const StoreView& view) {
-        ServeWatch(view, context, std::move(waiting_.extract(entry).mapped()),
-                   is_plain);
+        ServeWatch(view, context, std::move(waiting_.extract(entry).mapped()));
       },
       [this, entry](const absl::Status& why) {
         const auto refused = waiting_.extract(entry);
@@ -234,9 +230,10 @@ void Service::HandleWatch(const Context& context, Request request,
 }
 
 void Service::ServeWatch(const StoreView& view, const Context& context,
-                         Request request, bool is_plain) {
+                         Request request) {
   const StreamId stream = context.stream;
-  const bool may_watch = is_plain || host_.status().HasHistory();
+  const bool may_watch =
+      !host_.status().HasLog() || host_.status().HasHistory();
   if (const auto* const cancel = std::get_if<CancelWatch>(&request))
     return watches_.Cancel(stream, cancel->id);
   auto* const create = std::get_if<CreateWatch>(&request);
@@ -284,8 +281,7 @@ Steps::CommandIds Service::End(StreamId stream) {
 
 void Service::OnReply(Reply reply) { steps_.HandleReply(reply); }
 
-void Service::OnDelivered(const Delivery& delivery,
-                          const std::vector<std::string>& keys) {
+void Service::OnDelivered(const Delivery& delivery) {
   if (host_.status().IsRestoring()) {
     for (const StreamId stream : watches_.Streams())
       host_.Fail(stream, RestoreInProgress());
@@ -296,30 +292,14 @@ void Service::OnDelivered(const Delivery& delivery,
   if (!host_.status().HasHistory()) plain_.set_index(delivery.position);
   // A delivery ends its write, so this fails only while the node is loading, and has no clients.
   gate().TryRead(kOnceLoaded, [&](const StoreView& view) {
-    Publish(view, delivery.position, keys);
+    if (view->history() == nullptr) return;
+    watches_.Publish(view);
+    locks_.Publish(view);
   });
 }
 
-void Service::Publish(const StoreView& view, uint64_t index,
-                      const std::vector<std::string>& keys) {
-  if (view->history() != nullptr) {
-    watches_.Publish(view);
-    return locks_.Publish(view);
-  }
-  if (!watches_.empty() && view->HasClearedSince(index)) {
-    watches_.CancelAll(
-        "all keys were deleted at once: read the current state, and watch "
-        "again");
-  }
-  watches_.PublishKeys(view, index, std::exchange(expired_, {}), keys);
-}
-
-void Service::OnExpired(const std::vector<std::string>& keys) {
-  if (NeedsKeys()) expired_ = keys;
-}
-
 void Service::OnStateTransfer() {
-  if (NeedsKeys()) {
+  if (!host_.status().HasHistory()) {
     watches_.CancelAll(
         "this node fell behind and caught up by state transfer: read the "
         "current state, and watch again");
@@ -337,7 +317,7 @@ void Service::OnStateTransfer() {
       End(stream);
     }
   }
-  OnDelivered(Delivery(), {});
+  OnDelivered(Delivery());
 }
 
 Time Service::NextDeadline() const {

@@ -19,7 +19,6 @@
 #include <map>
 #include <memory>
 #include <set>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -92,14 +91,7 @@ class Service {
     return steps_.StreamOf(command);
   }
   void OnReply(Reply reply);
-  // `keys`: those that it has changed, if NeedsKeys.
-  void OnDelivered(const Delivery& delivery,
-                   const std::vector<std::string>& keys);
-  bool NeedsKeys() const {
-    return !watches_.empty() && !host_.status().HasHistory();
-  }
-  // Comes before the deliveries of the same step.
-  void OnExpired(const std::vector<std::string>& keys);
+  void OnDelivered(const Delivery& delivery);
   void OnStateTransfer();
 
   // When Tick and TakeCommands are next due. Any call may change that.
@@ -131,11 +123,9 @@ class Service {
   absl::Status CheckSupport(const Request& request) const;
   void HandleAccount(Context&& context, Request&& request, bool has_caught_up);
   void Dispatch(const Context& context, Request&& request);
-  void HandleWatch(const Context& context, Request request, bool is_plain);
+  void HandleWatch(const Context& context, Request request);
   void ServeWatch(const StoreView& view, const Context& context,
-                  Request request, bool is_plain);
-  void Publish(const StoreView& view, uint64_t index,
-               const std::vector<std::string>& keys);
+                  Request request);
   void Refuse(StreamId stream, const Request& request, const absl::Status& why);
   // Whether PlainCalls serves it, in place of MvccCalls.
   bool IsPlain(const Request& request) const;
@@ -157,7 +147,6 @@ class Service {
   std::set<StreamId> requiring_leader_;
   // Lock and election calls, and watch requests that wait at the gate.
   std::multimap<StreamId, Request> waiting_;
-  std::vector<std::string> expired_;
   Time check_at_;
   Time probes_until_;
 };

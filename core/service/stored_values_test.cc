@@ -314,7 +314,7 @@ TEST_F(ManyColdValuesTest, SoDoesAPausedWatchResponse) {
     slow_ = {stream};
     has_room_ = false;
     Do(etcd::DeleteRange{.keys = few});
-    service_.OnDelivered({.position = position_}, {});
+    service_.OnDelivered({.position = position_});
     slow_.clear();
     service_.Tick();
     slow_ = {stream};

@@ -62,7 +62,7 @@ class TestNode : public Host, protected FakeStatus {
       const etcd::Answer answer = slicer.Finish(etcd::Apply(
           request, version, store_, etcd::AnswerKeys::kFew, rules, slicer));
       reply.results.push_back({.bytes = etcd::Encode(answer)});
-      service_.OnDelivered({.position = position_}, {});
+      service_.OnDelivered({.position = position_});
     }
     service_.OnReply(std::move(reply));
   }

@@ -20,15 +20,12 @@
 #include "core/etcd/read.h"
 #include "core/knob.h"
 #include "core/service/events.h"
-#include "core/service/plain_reader.h"
 #include "core/store/entry.h"
 #include "core/store/keys_since.h"
 
 namespace distdb::service {
 namespace {
 
-// The keys that a watch remembers as expired.
-constexpr size_t kExpiredMax = 20'000;
 // How many keys and changes a lookup may visit.
 constexpr size_t kLookupStepsMax = 4'096;
 // One step publishes at most so many changes and events, beside two events for each watch, and
@@ -124,11 +121,8 @@ void Watches::Fail(StreamId stream, absl::Status why) {
 
 void Watches::Refuse(StreamId stream, absl::Status reason) {
   gate_.TryRead(kOnceLoaded, [this](const StoreView& view) { Publish(view); });
-  const Revision first = absl::IsOutOfRange(reason) ? published_ + 1 : 0;
-  Send(stream, {.created = true,
-                .canceled = true,
-                .compact_revision = first,
-                .reason = std::move(reason)});
+  Send(stream,
+       {.created = true, .canceled = true, .reason = std::move(reason)});
 }
 
 void Watches::Create(const StoreView& view, StreamId stream,
@@ -138,13 +132,6 @@ void Watches::Create(const StoreView& view, StreamId stream,
   const Revision next =
       start == 0 ? published_ + 1
                  : static_cast<Revision>(std::max<int64_t>(start, 0));
-  if (!has_history_ && start != 0 && (published_ == 0 || next <= published_)) {
-    return Refuse(
-        stream,
-        absl::OutOfRangeError(
-            "`start_revision` needs an MVCC history, which this cluster does "
-            "not have yet: watch without it, and then read the keys"));
-  }
   if (watches_.size() >= kWatchesMax) {
     return Refuse(stream, absl::InvalidArgumentError(
                               "etcdserver: too many watches at this node"));
@@ -302,11 +289,7 @@ bool Watches::NoteLostHistory() {
 void Watches::Publish(const StoreView& view) {
   const KeyHistory* const history = view->history();
   if (history == nullptr) return;
-  if (!std::exchange(has_history_, true)) {
-    CancelAll(
-        "the MVCC history has begun, with its own revisions: read the current "
-        "state, and watch again");
-  }
+  has_history_ = true;
   const Revision first = std::exchange(published_, history->now()) + 1;
   PinUnpublished(view);
   if (empty() || first == published_ + 1) return;
@@ -360,54 +343,6 @@ std::optional<Watches::News> Watches::FindNews(const StoreView& view,
     });
   }
   return news;
-}
-
-void Watches::PublishKeys(const StoreView& view, uint64_t index,
-                          const std::vector<std::string>& expired,
-                          const std::vector<std::string>& keys) {
-  DISTDB_CHECK(!has_history_, "a log index is no revision of the history");
-  published_ = index;
-  const PlainReader reader(&*view, /*has_log=*/true);
-  std::map<Handle, std::vector<WatchEvent>> news;
-  const auto add = [&](Handle handle, const std::string& key,
-                       bool has_expired) {
-    Watch& watch = watches_.at(handle);
-    if (index < watch.next) {
-      if (has_expired && watch.expired.size() < kExpiredMax)
-        watch.expired.insert(key);
-      return;
-    }
-    const std::optional<etcd::KeyValueView> kv = reader.Find(key);
-    if (kv.has_value() && !has_expired && watch.request.puts) {
-      ValueReader values;
-      news[handle].push_back({.kv = etcd::Copy(*kv, values)});
-      if (!values.ok()) host_.Fail(watch.stream, values.status());
-    } else if (!kv.has_value() && watch.request.deletes) {
-      news[handle].push_back(
-          {true, {key, "", {.mod_revision = has_expired ? 0 : index}}});
-    }
-  };
-  for (auto& [handle, watch] : watches_) {
-    if (index < watch.next) continue;
-    for (const std::string& key : std::exchange(watch.expired, {}))
-      add(handle, key, true);
-  }
-  for (const auto* changed : {&expired, &keys}) {
-    for (const std::string& key : *changed) {
-      synced_.ForEach(
-          key, [&](Handle handle) { add(handle, key, changed == &expired); });
-    }
-  }
-  for (auto& [handle, events] : news) {
-    const Watch& watch = watches_.at(handle);
-    if (host_.Unread(watch.stream) > kUnreadBytesMax) {
-      CancelWith(handle, {.reason = absl::AbortedError(
-                              "the client is reading too slowly: read the "
-                              "current state, and watch again")});
-    } else {
-      Send(watch.stream, {.id = watch.request.id, .events = std::move(events)});
-    }
-  }
 }
 
 void Watches::SendEvents(const StoreView& view, Watch& watch,

@@ -12,7 +12,7 @@
 //
 // The events of one revision come in one response, unless the client asks for
 // fragments. A large one is streamed (large_revision.h), and all else on its stream waits for its
-// end. Without an MVCC history there are only synced watches.
+// end.
 
 #ifndef DISTDB_CORE_SERVICE_WATCHES_H_
 #define DISTDB_CORE_SERVICE_WATCHES_H_
@@ -50,7 +50,7 @@ class Watches {
   static constexpr size_t kFragmentBytes = 1536 * 1024;
   // Further watches are refused.
   static constexpr size_t kWatchesMax = 100'000;
-  // Without a history, a watch with so many unread bytes is cancelled.
+  // An Observe call with so many unread bytes fails (locks.h).
   static constexpr size_t kUnreadBytesMax = 32 * kBytesMax;
 
   static constexpr Duration kGracePeriod = 5 * kSecond;
@@ -65,6 +65,7 @@ class Watches {
   Watches(const Watches&) = delete;
   Watches& operator=(const Watches&) = delete;
 
+  // Requires an MVCC history.
   void Create(const StoreView& view, StreamId stream, CreateWatch request);
   void Refuse(StreamId stream, absl::Status reason);
   void Cancel(StreamId stream, int64_t id);
@@ -80,11 +81,6 @@ class Watches {
   // Starts over if the store has lost its history, and returns whether it has. Requires that no
   // watch is left then.
   bool NoteLostHistory();
-  // In place of that, without a history: the write at this log index has changed
-  // `keys`, and made `expired` expire.
-  void PublishKeys(const StoreView& view, uint64_t index,
-                   const std::vector<std::string>& expired,
-                   const std::vector<std::string>& keys);
 
   void Tick(const StoreView& view);
   Time NextDeadline() const;
@@ -107,9 +103,6 @@ class Watches {
     Time sent_at;
     // How many changes of the revision `next` it has passed. None of them is an event for it.
     uint64_t passed = 0;
-    // Without a history it is unknown which write made a key expire. So keys that
-    // expire before the watch starts are reported then, if they are still gone.
-    std::set<std::string> expired;
     bool is_wide =
         false;  // Its range has too many changes to look them up by key.
     bool kept_up =

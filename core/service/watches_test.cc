@@ -29,10 +29,7 @@ using ::testing::IsEmpty;
 
 class WatchesTest : public ::testing::Test, public TestNode {
  protected:
-  explicit WatchesTest(bool has_history = true) {
-    may_keep_history_ = has_history;
-    if (has_history) Do(etcd::Begin());
-  }
+  WatchesTest() { Do(etcd::Begin()); }
 
   int64_t now() const { return static_cast<int64_t>(service_.revision()); }
   void Put(const std::string& key, const std::string& value) {
@@ -47,11 +44,10 @@ class WatchesTest : public ::testing::Test, public TestNode {
   }
   void Watch(StreamId stream, const std::string& key,
              const std::string& end = "", int64_t start = 0) {
-    Create(stream, {.keys = {key, end},
-                    .start_revision = start,
-                    .prev_kv = may_keep_history_});
+    Create(stream,
+           {.keys = {key, end}, .start_revision = start, .prev_kv = true});
   }
-  void Publish() { service_.OnDelivered({.position = position_}, {}); }
+  void Publish() { service_.OnDelivered({.position = position_}); }
   void Run() {
     Publish();
     Pass(10 * kMillisecond);
@@ -631,72 +627,6 @@ TEST_F(LargeRevisionTest, AllItsEventsHavePreviousValuesIfTheFirstHasOne) {
       At(1, responses_[1].size() - 1).events.back().previous.has_value());
 }
 
-class PlainWatchesTest : public WatchesTest {
- protected:
-  PlainWatchesTest() : WatchesTest(/*has_history=*/false) {}
-
-  void Set(const std::string& key) {
-    store_.Put(key, NextVersion(), "v");
-    service_.OnDelivered({.position = position_}, {key});
-  }
-  void Expire(const std::string& key) {
-    store_.Remove(key, NextVersion());
-    service_.OnExpired({key});
-    Publish();
-  }
-};
-
-TEST_F(PlainWatchesTest, ReportsOneWriteInOneResponse) {
-  Set("a");
-  Watch(1, "a", "c");
-  Create(2, {.keys = {"a", "c"}, .id = 7, .puts = false});
-  const Version version = NextVersion();
-  store_.Remove("a", version);
-  store_.Put("b", version, "v");
-  service_.OnDelivered({.position = position_}, {"a", "b", "c"});
-  EXPECT_EQ(responses_[1].size(), 2u);
-  EXPECT_EQ(At(2, 1).id, 7);
-  EXPECT_THAT(Said(1), ElementsAre("created", "-a@2", "b=v@2"));
-  EXPECT_THAT(Said(2), ElementsAre("created", "-a@2"));
-}
-
-TEST_F(PlainWatchesTest, StartsLaterButNotInThePast) {
-  Set("a");
-  Watch(1, "a", "", 1);
-  Watch(2, "a", "", 3);
-  Set("a");
-  Set("a");
-  EXPECT_THAT(Said(1), ElementsAre("created", "canceled@2"));
-  EXPECT_THAT(Said(2), ElementsAre("created", "a=v@3"));
-}
-
-TEST_F(PlainWatchesTest, AKeyThatIsWrittenAsItExpiresIsReportedOnce) {
-  Watch(1, "a");
-  service_.OnExpired({"a"});
-  Set("a");
-  EXPECT_THAT(Said(1), ElementsAre("created", "a=v@1"));
-}
-
-TEST_F(PlainWatchesTest, AnExpiryBeforeTheStartIsReportedUnlessTheKeyCameBack) {
-  Set("a");
-  Set("b");
-  Watch(1, "a", "c", 6);
-  Expire("a");
-  Expire("b");
-  Set("a");
-  Set("z");
-  EXPECT_THAT(Said(1), ElementsAre("created", "-b@0"));
-}
-
-TEST_F(PlainWatchesTest, CancelsWhatItCannotServe) {
-  Create(1, {.keys = {"a", ""}, .prev_kv = true});
-  EXPECT_THAT(At(1, 0).reason.message(), HasSubstr("prev_kv"));
-  Watch(2, "a");
-  slow_.insert(2);
-  Set("a");
-  EXPECT_THAT(At(2, 1).reason.message(), HasSubstr("too slowly"));
-}
-
 TEST_F(WatchesTest,
        ResumingTakesBoundedTicksThatDoNotGrowWithUnrelatedChanges) {
   constexpr size_t kWatches = 2'000;
@@ -781,8 +711,7 @@ TEST_F(PlainWatchesTest, OnlyAFlushAllThatIsAppliedCancelsThem) {
     ++position_;
     if (is_applied) store_.Clear({Timestamp(position_)});
     service_.OnDelivered(
-        {.payload = Payload(batch.Build(Timestamp(0))), .position = position_},
-        {});
+        {.payload = Payload(batch.Build(Timestamp(0))), .position = position_});
     EXPECT_EQ(At(1, responses_[1].size() - 1).canceled, is_applied);
   }
 }

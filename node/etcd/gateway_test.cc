@@ -54,6 +54,7 @@ class EtcdGatewayTest : public ::testing::Test, public EtcdTestNode {
 };
 
 TEST_F(EtcdGatewayTest, AnswersOnceTheNodeHas) {
+  has_log_ = false;
   for (const char* root : {"/v3", "/v3beta", "/v3alpha"}) {
     const HttpId id = Post(absl::StrCat(root, "/kv/put"), kPut);
     EXPECT_FALSE(http_.answers.contains(id));
@@ -104,6 +105,7 @@ TEST_F(EtcdGatewayTest, EveryErrorHasTheSameCodeAsInGrpc) {
 }
 
 TEST_F(EtcdGatewayTest, AStreamThatFailsTellsItsClientToFailOver) {
+  store_.BeginHistory(1);
   Post("/v3/watch", R"({"create_request":{"key":"YQ=="}})");
   ASSERT_THAT(http_.said, HasSubstr("created"));
   api_->Finish(/*id=*/1, absl::DeadlineExceededError("no quorum"));
@@ -218,40 +220,20 @@ TEST_F(EtcdGatewayTest, NothingCrossesANetworkInTheClear) {
 }
 
 TEST_F(EtcdGatewayTest, AWatchEndsWhenItWouldMissSomething) {
+  store_.BeginHistory(1);
   const HttpId id =
       Post("/v3/watch", "{\"create_request\":{\"key\":\"YQ==\"}}");
   EXPECT_THAT(http_.said, HasSubstr("\"created\":true"));
-  EXPECT_TRUE(api_->service().NeedsKeys());
   EXPECT_TRUE(api_->service().IsIdle());
+  store_ = Store();
   api_->service().OnStateTransfer();
   EXPECT_THAT(http_.said,
               HasSubstr("\"cancel_reason\":\"this node fell behind"));
   EXPECT_EQ(http_.ended, std::vector<HttpId>{id});
-  EXPECT_FALSE(api_->service().NeedsKeys());
-}
-
-// Who was cut off goes on with the revision behind the last one that it has heard.
-TEST_F(EtcdGatewayTest, AnExpiredKeyIsToldWithTheRevisionOfTheWriteThatDidIt) {
-  const std::string key = "\"key\":\"YQ==\"";
-  Post("/v3/watch", "{\"create_request\":{" + key + "}}");
-  api_->service().OnDelivered({.position = 6}, {});
-  http_.said.clear();
-  api_->service().OnExpired({"a"});
-  EXPECT_EQ(http_.said, "");
-  api_->service().OnDelivered({.position = 7}, {});
-  EXPECT_THAT(http_.said, AllOf(HasSubstr("\"revision\":\"7\""),
-                                HasSubstr("\"type\":\"DELETE\"")));
-  http_.said.clear();
-  api_->service().OnDelivered({.position = 8}, {});
-  EXPECT_EQ(http_.said, "") << "once";
-  Post("/v3/watch",
-       "{\"create_request\":{" + key + ",\"start_revision\":\"9\"}}");
-  EXPECT_THAT(http_.said, HasSubstr("\"created\":true"));
 }
 
 // The first request of all begins the history, which takes a moment.
 TEST_F(EtcdGatewayTest, AWatchWhoseClientHasGoneDoesNotBeginWithTheHistory) {
-  may_keep_history_ = true;
   const std::string watch = "{\"create_request\":{\"key\":\"YQ==\"}}";
   const HttpId gone = Post("/v3/watch", watch);
   const HttpId stays = Post("/v3/watch", watch);
@@ -283,7 +265,6 @@ TEST_F(EtcdGatewayTest, AWatchWhoseClientHasGoneDoesNotBeginWithTheHistory) {
 }
 
 TEST_F(EtcdGatewayTest, AdmissionLearnsAWritesUrgencyDeadlineAndCancellation) {
-  may_keep_history_ = true;
   store_.BeginHistory(1);
   Post("/v3/lease/keepalive", R"({"ID":"7"})");
   const flow::Sender renewal = last_sender_;
@@ -302,7 +283,6 @@ TEST_F(EtcdGatewayTest, AdmissionLearnsAWritesUrgencyDeadlineAndCancellation) {
 }
 
 TEST_F(EtcdGatewayTest, NobodyHearsThatALeaseIsOverBeforeItHasEnded) {
-  may_keep_history_ = true;
   store_.BeginHistory(1);
   store_.leases()->Grant(7, /*ttl=*/30, /*ends_at=*/0);
   const auto reply_with = [&](int64_t ttl) {
@@ -345,6 +325,7 @@ TEST_F(EtcdGatewayTest, NobodyHearsThatALeaseIsOverBeforeItHasEnded) {
 }
 
 TEST_F(EtcdGatewayTest, AWatchEndsOnlyWhereTheUsersChange) {
+  store_.BeginHistory(1);
   const HttpId id =
       Post("/v3/watch", "{\"create_request\":{\"key\":\"YQ==\"}}");
   api_->SetUsers(Users());
@@ -359,7 +340,6 @@ constexpr char kWatch[] = R"({"create_request":{"key":"YQ=="}})";
 class EtcdLongCallsTest : public EtcdGatewayTest {
  protected:
   EtcdLongCallsTest() {
-    may_keep_history_ = true;
     Start({ann_});
     token_ = TokenOf("ann");
   }
@@ -422,7 +402,8 @@ TEST_F(EtcdLongCallsTest, ANewPasswordEndsOnlyThoseThatHaveUsedTheOldOne) {
   EXPECT_TRUE(HasEnded(by_certificate));
 }
 
-TEST_F(EtcdGatewayTest, AnEmptyNodeDoesNotAssumeThatThereIsNoHistory) {
+TEST_F(EtcdGatewayTest, ALoadingNodeDoesNotAssumeThatThereIsNoHistory) {
+  is_loading_ = true;
   has_data_ = false;
   EXPECT_EQ(CodeOf(Post("/v3/kv/range", kPut)), 503);
   EXPECT_EQ(CodeOf(Post("/v3/kv/put", kPut)), 503);
@@ -433,21 +414,7 @@ TEST_F(EtcdGatewayTest, AnEmptyNodeDoesNotAssumeThatThereIsNoHistory) {
   EXPECT_THAT(asked_, IsEmpty());
 }
 
-TEST_F(EtcdGatewayTest, NoLogIndexIsReportedAsARevisionOnceThereIsAHistory) {
-  const HttpId watch = Post("/v3/watch", kWatch);
-  const HttpId read = Post("/v3/kv/range", kPut);
-  const HttpId write = Post("/v3/kv/put", kPut);
-  store_.BeginHistory(1);
-  api_->service().OnDelivered({.position = 7}, {"a"});
-  for (; !asked_.empty(); asked_.pop_back()) Reply(absl::OkStatus());
-  EXPECT_EQ(CodeOf(read), 503);
-  EXPECT_EQ(CodeOf(write), 504);
-  EXPECT_THAT(http_.ended, ElementsAre(watch));
-  EXPECT_THAT(http_.said, ::testing::Not(HasSubstr("events")));
-}
-
 TEST_F(EtcdGatewayTest, AJsonWatchCatchesUpAsFastAsItsClientReads) {
-  may_keep_history_ = true;
   store_.BeginHistory(1);
   constexpr int kEvents = 30;
   for (int i = 0; i < kEvents; ++i) {
@@ -471,7 +438,6 @@ TEST_F(EtcdGatewayTest, AJsonWatchCatchesUpAsFastAsItsClientReads) {
 TEST_F(EtcdGatewayTest, ALaggingNodeCatchesUpBeforeItPermitsARevoke) {
   const User reader{.name = "reader", .rights = kRightToRead};
   Start({reader});
-  may_keep_history_ = true;
   store_.BeginHistory(1);
   Post({.path = "/v3/lease/revoke",
         .body = R"({"ID":7})",
@@ -513,7 +479,6 @@ TEST_F(EtcdGatewayTest, ASnapshotFailsForGoodIfItsReadBarrierDoes) {
 
 TEST_F(EtcdGatewayTest, LargeReadsWaitInOrderUntilEarlierAnswersAreSent) {
   using ::testing::Key;
-  may_keep_history_ = true;
   store_.BeginHistory(1);
   store_.Put("a", {.timestamp = Timestamp(2)}, std::string(200'000, 'x'));
   const auto read = [&](const std::string& path, const std::string& body) {
@@ -541,7 +506,6 @@ TEST_F(EtcdGatewayTest, LargeReadsWaitInOrderUntilEarlierAnswersAreSent) {
 }
 
 TEST_F(EtcdGatewayTest, ARangeThatFailsHalfwayDoesNotEndLikeAWholeOne) {
-  may_keep_history_ = true;
   store_.BeginHistory(1);
   for (const char* key : {"a", "b", "c", "d", "e", "f", "g", "h"})
     store_.Put(key, {.timestamp = Timestamp(2)}, std::string(500'000, 'x'));

@@ -46,7 +46,6 @@ class EtcdTestNode : private Backend, protected FakeStatus {
  protected:
   EtcdTestNode() {
     format_ = kFirstEntryFormat;
-    may_keep_history_ = false;
     Start({});
   }
 

@@ -35,10 +35,7 @@ class FakeBackend : public Backend, private FakeStatus {
     Command command;
   };
 
-  FakeBackend() {
-    format_ = kFirstEntryFormat;
-    may_keep_history_ = false;
-  }
+  FakeBackend() { format_ = kFirstEntryFormat; }
 
   void Execute(ClientId client, RequestId request, Command command,
                const User* /*user*/) override {

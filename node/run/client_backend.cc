@@ -330,16 +330,7 @@ LiveStatus::Sources ClientBackend::StatusSources() const {
       .has_log = (mode.commands & kMayTransact) != 0,
       .replica =
           [this] { return local_.is_starting() ? nullptr : &local_.replica(); },
-      .all_know_history = [this] { return AllKnowHistory(); },
       .awaits_first_grant = [this] { return members_.AwaitsFirstGrant(); }};
-}
-
-bool ClientBackend::AllKnowHistory() const {
-  const Replica& replica = local_.replica();
-  for (const NodeId node : replica.Members().Without(replica.config().self)) {
-    if (!peers_.links().Stats(node).knows_history) return false;
-  }
-  return true;
 }
 
 Duration ClientBackend::ClockCorrection() const {

@@ -156,7 +156,6 @@ class ClientBackend final : public Backend {
   // Whether the read needs the confirmation of other nodes.
   bool NeedsPeers(const Command& read) const;
   // Whether every member has connected, with a release that keeps MVCC history.
-  bool AllKnowHistory() const;
   bool NeedsAuthBarrier(const Request& write) const;
   // Checks the account of a write that has waited for `read`.
   void PassHeld(Request write, const absl::Status& read);

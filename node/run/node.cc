@@ -663,20 +663,12 @@ void Node::OnDelivered(const Delivery& delivery) {
   backend_.NoteApplied(delivery);
   backups_.NoteDelivered(delivery);
   narrator_.Delivered(delivery);
-  const bool has_subscribers = clients_ != nullptr &&
-                               clients_->HasSubscribers() &&
-                               !backend_.replica().IsRestoring();
-  const bool has_watches = etcd_ != nullptr && etcd_->service().NeedsKeys();
-  std::vector<std::string> keys;
-  if (has_subscribers || has_watches) {
+  if (clients_ != nullptr && clients_->HasSubscribers() &&
+      !backend_.replica().IsRestoring()) {
     key_events_.Deliver(delivery, local_.replica().store(),
-                        [&](absl::string_view key, KeyEvent event) {
-                          if (has_subscribers) clients_->Publish(key, event);
-                          if (has_watches) keys.emplace_back(key);
-                        });
+                        std::bind_front(&Node::PublishKeyEvent, this));
   }
-
-  if (etcd_ != nullptr) etcd_->service().OnDelivered(delivery, keys);
+  if (etcd_ != nullptr) etcd_->service().OnDelivered(delivery);
 }
 
 void Node::OnStepped(const Event& event, const Effects& effects) {
@@ -706,7 +698,6 @@ void Node::SendKeyEvents() {
 }
 
 void Node::OnExpired(const std::vector<std::string>& keys) {
-  if (etcd_ != nullptr) etcd_->service().OnExpired(keys);
   if (clients_ == nullptr || !clients_->HasSubscribers() ||
       backend_.replica().IsRestoring())
     return;

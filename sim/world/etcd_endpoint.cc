@@ -24,13 +24,10 @@ size_t SliceBytes(const Plan& plan) {
 
 }  // namespace
 
-EtcdEndpoint::EtcdEndpoint(RunState* run, const Replica* replica,
-                           Time peers_known_at)
+EtcdEndpoint::EtcdEndpoint(RunState* run, const Replica* replica)
     : run_(*run),
       replica_(*replica),
-      status_(
-          {.replica = [replica] { return replica; },
-           .all_know_history = [=] { return run->now() >= peers_known_at; }}),
+      status_({.replica = [replica] { return replica; }}),
       service_({.progress_interval = 2 * kSecond,
                 .slice_bytes = SliceBytes(run->plan)},
                this) {
@@ -86,7 +83,7 @@ void EtcdEndpoint::OnStep(const Effects& effects) {
   const ValueDamage::Scope damage(run_, replica_);
   if (effects.restored.has_value()) service_.OnStateTransfer();
   for (const Delivery& delivery : effects.delivered)
-    service_.OnDelivered(delivery, {});
+    service_.OnDelivered(delivery);
   service_.gate().Poll();
   Schedule();
 }

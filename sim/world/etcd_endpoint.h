@@ -42,9 +42,8 @@ struct EtcdStream {
 
 class EtcdEndpoint final : private service::Host {
  public:
-  // `run` and `replica` outlive it. In mode raft with the first entry format, it
-  // learns at `peers_known_at` that all members can keep an MVCC history.
-  EtcdEndpoint(RunState* run, const Replica* replica, Time peers_known_at);
+  // `run` and `replica` outlive it.
+  EtcdEndpoint(RunState* run, const Replica* replica);
 
   // Until then a slow client was reading a range, which may have held the memory for sorting.
   Time slow_read_until() const { return slow_read_until_; }

@@ -7,7 +7,6 @@
 
 #include "absl/algorithm/container.h"
 #include "sim/checkers/claims.h"
-#include "sim/choice/mix.h"
 
 namespace distdb::sim {
 
@@ -33,12 +32,7 @@ void EtcdWorkload::OnRecovered(Time at, NodeId node,
                                const Recovered& recovered) {
   for (const Delivery& delivery : recovered.delivered)
     cluster_.guarantees.Deliver(at, delivery);
-  Mixer random(cluster_.run.plan.etcd_clients);
-  random.Add(node.value());
-  const Time peers_known_at =
-      at + static_cast<Duration>(Below(random.Low(), 4)) * kSecond;
-  cluster_.endpoints.try_emplace(node, &cluster_.run, nodes_.replica(node),
-                                 peers_known_at);
+  cluster_.endpoints.try_emplace(node, &cluster_.run, nodes_.replica(node));
   cluster_.running_since[node] = at;
 }
 

@@ -194,11 +194,6 @@ bool IsHalfRestored(const Store& store, uint32_t format) {
 
 TaskPtr ParseRestore(CommandArguments& arguments,
                      const CommandContext& context) {
-  if (!context.backend->replica().MayKeepHistory()) {
-    return MakeError(
-        "ERR this cluster has no revisions yet: all members must have been up "
-        "with a release that supports them");
-  }
   if (TaskPtr step = ParseStep(arguments, context)) return step;
   if (arguments.size() == kFirst) return MakeSyntaxError();
   const bool imports = absl::EqualsIgnoreCase(arguments[1], "import");
