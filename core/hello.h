@@ -13,10 +13,12 @@ namespace distdb {
 
 struct Hello {
   enum class Meaning : uint8_t {
-    kAsks,          // "Tell me your watermarks."
-    kKnowsCompare,  // "I answer COMPARE" (transfer/transfer.h).
-    kAsksWhoKnows,  // "Do you answer it? I lack something."
-    kAsksToo,       // "I do. And you? I lack nothing."
+    kAsks,  // "Tell me your watermarks."
+    // Release beb9458 sends COMPARE only to a peer that has sent kProcess or kKnowsCompare, and
+    // asks for the latter with the next two. This release only answers.
+    kKnowsCompare,
+    kAsksWhoKnows,
+    kAsksToo,
     kDecidesEarly,  // "I decide on ECHOs alone" (bracha/quorum.h).
     kKeepsNoMore,  // "Of the stream of `origin` I keep nothing up to `number`, and
                    // enough members have it" (transfer/floors.h).
@@ -27,9 +29,6 @@ struct Hello {
   Meaning meaning = Meaning::kAsks;
   NodeId origin;
   Seq number;
-  // With kProcess: the sender can read transfer::Collected after a RangeReply. It is sent in
-  // the field `epoch`, which all releases ignore in a HELLO.
-  bool reads_collected = false;
 };
 
 // A process that speaks, as a number. One that has started without any record also asks
@@ -49,9 +48,9 @@ inline constexpr Seq kKeepsNoMore{uint64_t{1} << 61};
 
 constexpr Hello ReadHello(const Message& message) {
   using Meaning = Hello::Meaning;
-  const auto& [epoch, origin, seq] = message.instance;
-  if (seq >= kProcessesBegin)
-    return {Meaning::kProcess, origin, seq, epoch != Epoch(0)};
+  const NodeId origin = message.instance.origin;
+  const Seq seq = message.instance.seq;
+  if (seq >= kProcessesBegin) return {Meaning::kProcess, origin, seq};
   if (seq >= hello_internal::kKeepsNoMore) {
     return {Meaning::kKeepsNoMore, origin,
             Seq(seq - hello_internal::kKeepsNoMore)};
@@ -68,9 +67,9 @@ inline Message Tell(const Hello& hello) {
   if (hello.meaning == Hello::Meaning::kKeepsNoMore) {
     seq = hello_internal::kKeepsNoMore + hello.number.value();
   }
-  return {
-      .kind = MessageKind::kHello,
-      .instance = {Epoch(hello.reads_collected ? 1 : 0), hello.origin, seq}};
+  // Release beb9458 sends transfer::Collected only to a process that sets this.
+  const Epoch flag(hello.meaning == Hello::Meaning::kProcess ? 1 : 0);
+  return {.kind = MessageKind::kHello, .instance = {flag, hello.origin, seq}};
 }
 
 }  // namespace distdb

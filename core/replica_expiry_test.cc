@@ -6,7 +6,6 @@
 #include "core/hello.h"
 #include "core/node_set.h"
 #include "core/replica.h"
-#include "core/replica/expiry_wait.h"
 #include "core/store/store.h"
 #include "core/testing/cluster.h"
 #include "core/transfer/scrub.h"
@@ -17,7 +16,6 @@ namespace distdb {
 namespace {
 
 using ::distdb::testing::Cluster;
-using ::distdb::testing::InFlight;
 using ::testing::HasSubstr;
 
 constexpr Duration kHour = 3'600 * kSecond;
@@ -163,55 +161,14 @@ TEST_P(ReplicaExpiryTest, NoReadShowsAnExpiredKeyAgainAfterARestart) {
   EXPECT_TRUE(cluster_.replies(0).at(waiting).entries.empty());
 }
 
-TEST_P(ReplicaExpiryTest, NodesOfAnEarlierReleaseGetNoSuchWrite) {
-  // Node 3 tells no life.
+TEST_P(ReplicaExpiryTest, TheFirstExpiryNeedsNoMemberThatIsDown) {
   cluster_.Crash(3);
   for (int node = 0; node < 3; ++node) {
     cluster_.Crash(node);
     cluster_.Restart(node);
   }
-  cluster_.DropWhere([](const InFlight& sent) {
-    return sent.from == 3 && sent.message.kind == MessageKind::kHello &&
-           sent.message.instance.seq >= kProcessesBegin;
-  });
-  cluster_.Restart(3);
   cluster_.Run(2 * kSecond);
-  const Reply refused = Put(0, "v", {Expiry::Kind::kIn, 1'000});
-  EXPECT_EQ(refused.status.code(), absl::StatusCode::kResourceExhausted);
-  EXPECT_THAT(std::string(refused.status.message()),
-              HasSubstr("no key can expire yet: node 4 runs an older release"));
-  EXPECT_TRUE(Put(0, "v", {}).status.ok());
-  EXPECT_TRUE(Put(0, "v", {Expiry::Kind::kKeep}).status.ok());
-  cluster_.DropWhere(nullptr);
-  cluster_.Crash(3);
-  cluster_.Restart(3);
-  cluster_.Run(2 * kSecond);
-  EXPECT_TRUE(Put(0, "v", {Expiry::Kind::kIn, 1'000}).status.ok());
-}
-
-TEST_P(ReplicaExpiryTest, ANodeTellsForWhomExpiriesWait) {
-  const auto restart = [this](int node) {
-    cluster_.Crash(node);
-    cluster_.Restart(node);
-  };
-  const auto waits_for = [this] {
-    const Replica& replica = cluster_.replica(0);
-    return ExpiryWaitsFor(replica.config(), replica.store(),
-                          replica.replicator());
-  };
-  cluster_.Crash(3);
-  for (int node = 0; node < 3; ++node) restart(node);
-  cluster_.Run(2 * kSecond);
-  EXPECT_EQ(waits_for(), NodeSet::Of(NodeId(3)));
-  EXPECT_FALSE(Put(0, "v", {Expiry::Kind::kIn, 60'000}).status.ok());
-  cluster_.Restart(3);
-  cluster_.Run(2 * kSecond);
-  EXPECT_TRUE(waits_for().empty());
   EXPECT_TRUE(Put(0, "v", {Expiry::Kind::kIn, 60'000}).status.ok());
-  cluster_.Run(kSecond);
-  cluster_.Crash(3);
-  restart(0);
-  EXPECT_TRUE(waits_for().empty()) << "node 3 has known of it before";
 }
 
 TEST_P(ReplicaExpiryTest, AWrongClockChangesNothing) {

@@ -86,9 +86,6 @@ class Streams {
   virtual std::vector<Proposal> Undelivered() const { return {}; }
   // After a start: own writes that may have been decided before, without a record of it.
   virtual std::vector<Proposal> MaybeDecided() const { return {}; }
-  // Members that have not told since this node started of which release they are. They
-  // may take for a lie what came later.
-  virtual NodeSet Strangers() const { return NodeSet(); }
 
   // May have a position from the step on that delivers the write there.
   virtual SnapshotPoint SnapshotOf() const { return {}; }

@@ -202,9 +202,8 @@ void FieldsOf(Archive& archive, Config& config) {
           config.raft.process, config.bracha.transfers,
           config.bracha.recall_time, config.bracha.scrub_interval,
           config.bracha.forget_interval, config.bracha.early,
-          config.bracha.members_let_keys_expire, config.entry_format,
-          config.cluster_id, config.starts_under_grants, config.joins_from,
-          config.start);
+          config.entry_format, config.cluster_id, config.starts_under_grants,
+          config.joins_from, config.start);
 }
 
 }  // namespace distdb

@@ -225,14 +225,6 @@ PeerView Engine::View(NodeId peer) const {
           .latest = state.HasToldAll() ? state.latest() : std::vector<Seq>()};
 }
 
-NodeSet Engine::Strangers() const {
-  NodeSet strangers;
-  for (const NodeId peer : others_) {
-    if (!peers_[peer.value()].HasNamedProcess()) strangers.Insert(peer);
-  }
-  return strangers;
-}
-
 MemoryUse Engine::Memory() const {
   const size_t nodes = streams_.size();
   const size_t slots = nodes * config_.window;

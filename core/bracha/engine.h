@@ -153,7 +153,6 @@ class Engine final : public Replicator {
   Seq Seen(NodeId origin) const override { return StreamOf(origin).seen(); }
   std::vector<Proposal> MaybeDecided() const override;
   PeerView View(NodeId peer) const override;
-  NodeSet Strangers() const override;
   MemoryUse Memory() const override;
   KeptPayload Kept(const InstanceId& id) const override;
 

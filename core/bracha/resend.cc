@@ -52,9 +52,7 @@ void Engine::NoteEarly() {
 }
 
 void Engine::SayProcess(NodeId to, Effects& effects) const {
-  const Hello hello{.meaning = Hello::Meaning::kProcess,
-                    .number = process_,
-                    .reads_collected = true};
+  const Hello hello{.meaning = Hello::Meaning::kProcess, .number = process_};
   effects.send.push_back({NodeSet::Of(to), Tell(hello)});
 }
 

@@ -24,9 +24,6 @@ struct Settings {
   // Whether a node whose streams stand still takes entries of the store from its
   // peers (transfer/transfer.h). Off only in simulations: it mends much else.
   bool transfers = true;
-  // Whether all members are of a release that takes keys that expire, without having
-  // told. Only in simulations.
-  bool members_let_keys_expire = false;
   // So long a node that may have lost its disk waits for the last ones to tell what
   // it had said (transfer/vote_recovery.h). Ten times what an answer takes is plenty.
   Duration recall_time = kSecond;

@@ -33,7 +33,6 @@ Broadcast::Broadcast(const Config& config, WellFormed well_formed)
       streams_(config.nodes),
       peers_(config.nodes,
              PeerView{.watermarks = std::vector<Seq>(config.nodes)}),
-      strangers_(others_),
       syncs_(config.nodes, std::vector<Sync>(config.nodes)),
       sources_(config.nodes, config.self),
       heard_at_(config.nodes),
@@ -103,9 +102,6 @@ void Broadcast::HandleMessage(NodeId from, const Message& message,
   DISTDB_CHECK(others_.Contains(from), "a channel is that of another member");
   const InstanceId& id = message.instance;
   if (message.kind == MessageKind::kHello) {
-    if (ReadHello(message).meaning == Hello::Meaning::kProcess) {
-      strangers_.Erase(from);
-    }
     for (const NodeId origin : NodeSet::FirstN(config_.nodes)) {
       TellWatermark(from, origin, effects);
     }

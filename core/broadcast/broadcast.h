@@ -105,7 +105,6 @@ class Broadcast final : public Replicator {
   Time NextDeadline() const override;
   Seq Watermark(NodeId origin) const override;
   PeerView View(NodeId peer) const override;
-  NodeSet Strangers() const override { return strangers_; }
   // Of what this mode is sent, it states no bound.
   MemoryUse Memory() const override {
     return {.retained_payloads = held_bytes_,
@@ -119,9 +118,9 @@ class Broadcast final : public Replicator {
   // All that is not const. See core/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(now_, streams_, peers_, strangers_, syncs_, next_own_, journal_,
-            held_bytes_, tell_at_, snapshots_, snapshot_needs_, process_,
-            own_end_, goes_on_at_, skip_, skip_snapshot_, sources_, heard_at_,
+    archive(now_, streams_, peers_, syncs_, next_own_, journal_, held_bytes_,
+            tell_at_, snapshots_, snapshot_needs_, process_, own_end_,
+            goes_on_at_, skip_, skip_snapshot_, sources_, heard_at_,
             waiting_streams_);
   }
 
@@ -225,7 +224,6 @@ class Broadcast final : public Replicator {
   Time now_;
   std::vector<Stream> streams_;           // By origin.
   std::vector<PeerView> peers_;           // By node.
-  NodeSet strangers_;                     // See Replicator::Strangers.
   std::vector<std::vector<Sync>> syncs_;  // By node and origin.
   std::vector<NodeId> sources_;           // By origin.
   std::vector<Time>

@@ -9,13 +9,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "core/answer.h"
 #include "core/apply/operations.h"
 #include "core/etcd/apply.h"
-#include "core/node_set.h"
-#include "core/replica/expiry_wait.h"
 #include "core/store/batch.h"
 #include "core/store/entry.h"
 #include "core/store/transaction_codec.h"
@@ -23,21 +20,6 @@
 
 namespace distdb {
 namespace {
-
-absl::Status CheckExpirySupport(const Config& config, const Store& store,
-                                const Replicator& replicator) {
-  const NodeSet strangers = ExpiryWaitsFor(config, store, replicator);
-  if (strangers.empty()) return absl::OkStatus();
-  const auto describe = [&](std::string* out, NodeId node) {
-    absl::StrAppend(out, "node ", node.value() + 1,
-                    replicator.View(node).up
-                        ? " runs an older release without key expiry"
-                        : " has not been up since this node started");
-  };
-  return absl::ResourceExhaustedError(absl::StrCat(
-      "no key can expire yet: ", absl::StrJoin(strangers, ", and ", describe),
-      "; start it with this release"));
-}
 
 absl::Status CheckValuesIn(const etcd::KeyRange& keys, const Store& store) {
   absl::Status status;
@@ -146,10 +128,7 @@ absl::Status CheckTransaction(const Transaction& transaction,
   return absl::OkStatus();
 }
 
-absl::Status ResolveExpiries(std::vector<Mutation>& mutations,
-                             const Config& config, const Store& store,
-                             const Replicator& replicator) {
-  bool expires = false;
+void ResolveExpiries(std::vector<Mutation>& mutations, const Store& store) {
   // When each key ends, as the mutations so far leave it.
   std::map<absl::string_view, int64_t> ends;
   for (Mutation& mutation : mutations) {
@@ -170,10 +149,7 @@ absl::Status ResolveExpiries(std::vector<Mutation>& mutations,
     if (end == kNoExpiry) continue;
     end = std::clamp<int64_t>(end, 0, kExpiryMax);
     expiry = {Expiry::Kind::kAt, end};
-    expires = true;
   }
-  return expires ? CheckExpirySupport(config, store, replicator)
-                 : absl::OkStatus();
 }
 
 }  // namespace distdb

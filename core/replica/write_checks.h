@@ -8,7 +8,6 @@
 #include "absl/status/status.h"
 #include "core/command.h"
 #include "core/config.h"
-#include "core/replicator.h"
 #include "core/store/store.h"
 #include "core/transaction.h"
 
@@ -21,10 +20,8 @@ absl::Status CheckTransaction(const Transaction& transaction,
 absl::Status CheckValuesRead(const Transaction& transaction,
                              const Store& store);
 // For modes without one log: turns every expiry into an absolute time, so that
-// all replicas apply the same. Fails while a member may not support expiry.
-absl::Status ResolveExpiries(std::vector<Mutation>& mutations,
-                             const Config& config, const Store& store,
-                             const Replicator& replicator);
+// all replicas apply the same.
+void ResolveExpiries(std::vector<Mutation>& mutations, const Store& store);
 
 // What a write or a transaction takes there, at least.
 size_t BytesInBatch(const Command& command);

@@ -93,13 +93,12 @@ void WriteQueue::Add(const Request& request, const Write& write,
         return each.expiry.kind != Expiry::Kind::kNone;
       });
   std::vector<Mutation> resolved;
-  if (expires && status.ok()) {
+  if (expires && has_one_log_) {
+    status.Update(absl::InvalidArgumentError(
+        "in this mode, a write with an expiry must be a transaction"));
+  } else if (expires && status.ok()) {
     resolved = write.mutations;
-    status =
-        has_one_log_
-            ? absl::InvalidArgumentError(
-                  "in this mode, a write with an expiry must be a transaction")
-            : ResolveExpiries(resolved, config_, store_, replicator_);
+    ResolveExpiries(resolved, store_);
   }
   const bool has_user =
       request.account.has_value() && !request.account->name.empty();

@@ -16,7 +16,7 @@
 namespace distdb::transfer {
 
 struct Collected {
-  // For a peer that does not say, as releases up to 715b95d do not.
+  // For a reply without it. Release beb9458 omits it until it has our HELLO (core/hello.h).
   static Collected Unknown() { return {.newest = kTimestampsEnd}; }
 
   // Whether a missing tombstone can have superseded a write with this timestamp.

@@ -109,8 +109,8 @@ void Recovery::HandleTick(Time now, WallTime wall_now, Effects& effects) {
   const bool was_comparing = transfer_.IsTakingOver();
   transfer_.HandleTick(now, wall_now, store_, streams_, effects);
   if (!was_comparing && transfer_.IsTakingOver()) recall_.Begin(now);
-  recall_.HandleTick(now, wall_now, transfer_.knows(), streams_, effects);
-  scrub_.HandleTick(now, store_, streams_, transfer_.knows(),
+  recall_.HandleTick(now, wall_now, streams_, effects);
+  scrub_.HandleTick(now, store_, streams_, transfer_.up(),
                     !transfer_.SeeksNothing(), effects);
 }
 
@@ -129,7 +129,6 @@ void Recovery::ForgetDeleted(Effects& effects) {
 
 void Recovery::HandlePeerUp(NodeId peer, Effects& effects) {
   transfer_.HandlePeerUp(peer, effects);
-  server_.NoteReadsCollected(peer, false);
   scrub_.HandlePeerUp(peer, store_);
   horizon_.HandlePeerUp(peer);
   recall_.HandlePeer(peer);
@@ -137,17 +136,13 @@ void Recovery::HandlePeerUp(NodeId peer, Effects& effects) {
 }
 
 void Recovery::HandleHello(NodeId from, const Hello& hello, Effects& effects) {
-  if (hello.meaning == Hello::Meaning::kAsksWhoKnows) {
-    server_.NoteLack(from, now_);
-  }
-  if (hello.meaning == Hello::Meaning::kProcess)
-    server_.NoteReadsCollected(from, hello.reads_collected);
-  if (hello.meaning == Hello::Meaning::kProcess && HasNothing(hello.number)) {
+  using enum Hello::Meaning;
+  if (hello.meaning == kProcess && HasNothing(hello.number)) {
     server_.AnswerVoteRecovery(from, hello.number, Seq(1), now_, horizon_,
                                streams_, effects);
+  } else if (hello.meaning == kAsksWhoKnows || hello.meaning == kAsksToo) {
+    effects.send.push_back({NodeSet::Of(from), Tell(Hello{kKnowsCompare})});
   }
-  transfer_.HandleHello(from, hello, effects);
-  if (transfer_.knows().Contains(from)) recall_.HandleKnowing(from);
 }
 
 void Recovery::HandleWatermark(NodeId from, const InstanceId& id) {

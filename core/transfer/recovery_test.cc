@@ -67,8 +67,7 @@ class RecoveryPartsTest : public ::testing::Test, public Streams {
   // Nodes 1 and 2 answer the question that was sent last.
   void Answer(const RangeReply& first, const RangeReply& second) {
     for (const uint32_t peer : {1, 2}) {
-      transfer_.HandleHello(NodeId(peer), {Hello::Meaning::kKnowsCompare},
-                            effects_);
+      transfer_.HandlePeerUp(NodeId(peer), effects_);
       const Seq number = effects_.send.back().message.instance.seq;
       transfer_.HandleAnswer(NodeId(peer),
                              With(peer == 1 ? first : second, number), store_,
@@ -90,7 +89,7 @@ class RecoveryPartsTest : public ::testing::Test, public Streams {
   void TickVotes(VoteRecovery& votes, int intervals) {
     for (int i = 0; i < intervals; ++i) {
       now_ = now_ + config_.resend_interval;
-      votes.HandleTick(now_, WallTime(0), NodeSet::FirstN(5), *this, effects_);
+      votes.HandleTick(now_, WallTime(0), *this, effects_);
     }
   }
   void Recollect(VoteRecovery& votes, uint32_t peer, Recollection known = {},

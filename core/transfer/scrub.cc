@@ -6,7 +6,6 @@
 
 #include "absl/strings/string_view.h"
 #include "core/fields.h"
-#include "core/hello.h"
 #include "core/transfer/floors.h"
 #include "core/transfer/range_verdict.h"
 
@@ -41,15 +40,7 @@ void Scrub::Act(const Store& store, const Streams& streams, bool rests,
     return GoOn();
   }
   deadline_ = now_ + interval;
-  if (rests) return;
-  if (knows_ != others_) {
-    NodeSet strangers;
-    for (const NodeId peer : others_) {
-      if (!knows_.Contains(peer)) strangers.Insert(peer);
-    }
-    effects.send.push_back({strangers, Tell(Hello{Hello::Meaning::kAsksToo})});
-  }
-  if (knows_.size() >= proof_) AskNext(store, streams, effects);
+  if (!rests && up_.size() >= proof_) AskNext(store, streams, effects);
 }
 
 void Scrub::AskNext(const Store& store, const Streams& streams,
@@ -73,8 +64,7 @@ void Scrub::Ask(int peers, Effects& effects) {
   NodeSet to;
   for (uint64_t i = 0; i < nodes && to.size() < peers; ++i) {
     const NodeId peer(static_cast<uint32_t>((turn_ + i) % nodes));
-    if (knows_.Contains(peer) && !inquiry_.asked.Contains(peer))
-      to.Insert(peer);
+    if (up_.Contains(peer) && !inquiry_.asked.Contains(peer)) to.Insert(peer);
   }
   asked_at_ = now_;
   deadline_ = now_ + wait_;

@@ -55,7 +55,6 @@ class Scrub {
   Scrub(const Config& config, int proof)
       : config_(config),
         proof_(proof),
-        others_(MembersOf(config).Without(config.self)),
         // Where replicas may differ, nobody can say who is right.
         deadline_(config.mode == Mode::kBracha &&
                           config.bracha.scrub_interval > 0
@@ -65,11 +64,11 @@ class Scrub {
         floor_(static_cast<size_t>(config.nodes)),
         next_floor_(floor_) {}
 
-  // `knows`: peers that can be asked. `rests`: nobody is asked now.
+  // `up`: the peers that are up. `rests`: nobody is asked now.
   void HandleTick(Time now, const Store& store, const Streams& streams,
-                  NodeSet knows, bool rests, Effects& effects) {
+                  NodeSet up, bool rests, Effects& effects) {
     now_ = now;
-    knows_ = knows;
+    up_ = up;
     if (now >= deadline_) Act(store, streams, rests, effects);
   }
   std::vector<Correction> HandleAnswer(NodeId from, const Message& message,
@@ -101,7 +100,7 @@ class Scrub {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(deadline_, asked_at_, wait_, now_, floor_, next_floor_, inquiry_,
-            knows_, corrected_, pass_, turn_, lost_, lost_in_pass_,
+            up_, corrected_, pass_, turn_, lost_, lost_in_pass_,
             is_pass_complete_, distrusts_peers_, restored_, unaudited_,
             new_in_pass_, starts_audit_);
   }
@@ -112,9 +111,7 @@ class Scrub {
   void AskNext(const Store& store, const Streams& streams, Effects& effects);
   // Asks so many of those that were not asked yet.
   void Ask(int peers, Effects& effects);
-  bool CanAskMore() const {
-    return (inquiry_.asked | knows_) != inquiry_.asked;
-  }
+  bool CanAskMore() const { return (inquiry_.asked | up_) != inquiry_.asked; }
   bool AreAllTheSame() const;
   // Whether the answers would show that a quorum has lost a key.
   bool HaveEnoughAnswered() const;
@@ -125,7 +122,6 @@ class Scrub {
 
   const Config& config_;
   const int proof_;
-  const NodeSet others_;
 
   Time deadline_;
   Time asked_at_;
@@ -134,7 +130,7 @@ class Scrub {
   Floor floor_;
   Floor next_floor_;  // As the streams stood at the last question.
   Inquiry inquiry_{.number = kScrubsBegin};
-  NodeSet knows_;
+  NodeSet up_;
   uint64_t corrected_ = 0;
   uint64_t pass_ = 0;
   uint64_t turn_ = 0;  // Who is asked first.

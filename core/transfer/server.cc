@@ -89,7 +89,7 @@ void Server::Answer(NodeId from, const Message& message, Time now,
         {NodeSet::Of(from), MessageWith(content, MessageKind::kCompared,
                                         message.instance.seq, config_)});
   };
-  if (topic == Topic::kEntries && reads_collected_.Contains(from))
+  if (topic == Topic::kEntries)
     return send(std::pair(std::move(answer), collected));
   send(answer);
 }

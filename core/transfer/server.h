@@ -12,7 +12,6 @@
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/message.h"
-#include "core/node_set.h"
 #include "core/store/store.h"
 #include "core/streams.h"
 #include "core/transfer/doubts.h"
@@ -41,14 +40,7 @@ class Server {
   void AnswerVoteRecovery(NodeId from, Seq number, Seq first, Time now,
                           const TombstoneHorizon& horizon,
                           const Streams& streams, Effects& effects);
-  // See Hello::reads_collected.
-  void NoteReadsCollected(NodeId peer, bool reads) {
-    reads_collected_ =
-        reads ? reads_collected_.With(peer) : reads_collected_.Without(peer);
-  }
-  // The peer asks who could help it.
-  void NoteLack(NodeId peer, Time now) { asked_at_[peer.value()] = now; }
-  // Whether it has asked for something of late: it lacks that.
+  // Whether the peer has asked for something of late: it lacks that.
   bool IsServing(NodeId peer, Time now) const {
     const Time asked_at = asked_at_[peer.value()];
     return asked_at != kNever && now < asked_at + config_.resend_interval_max;
@@ -59,7 +51,6 @@ class Server {
   void Fields(Archive& archive) {
     for (bracha::PayloadShare& share : shares_) archive(share);
     for (Time& asked_at : asked_at_) archive(asked_at);
-    archive(reads_collected_);
   }
 
  private:
@@ -67,7 +58,6 @@ class Server {
   // By peer.
   std::vector<bracha::PayloadShare> shares_;
   std::vector<Time> asked_at_;
-  NodeSet reads_collected_;
 };
 
 }  // namespace distdb::transfer

@@ -61,7 +61,7 @@ void TombstoneHorizon::HandleTick(Time now, Timestamp applied, bool is_whole,
   if (!next_.has_value()) {
     if (is_whole) {
       NoteCaughtUp(applied, transfer, streams);
-      Tell(transfer.knows(), streams, effects);
+      Tell(transfer.up(), streams, effects);
     }
     Timestamp end = applied - 1;
     for (const NodeId origin : MembersOf(config_)) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/config.h"
@@ -9,6 +10,7 @@
 #include "core/store/batch.h"
 #include "core/store/store.h"
 #include "core/testing/cluster.h"
+#include "core/transfer/range.h"
 #include "core/transfer/scrub.h"
 #include "core/transfer/topic.h"
 #include "core/transfer/transfer.h"
@@ -226,7 +228,7 @@ TEST(HorizonTest, AnOldDiskBringsNoDeletedKeyBack) {
 }
 
 // The peers either have their stores from state transfers, and so have dropped no tombstone
-// themselves, or take the node for an earlier release, and so do not say what they have dropped.
+// themselves, or do not say what they have dropped, as release beb9458 may.
 TEST(HorizonTest, AnOldDiskBringsNoDeletedKeyBackWhateverItsPeersKnow) {
   for (const bool are_replaced : {false, true}) {
     Cluster cluster(4, [](Config& config) {
@@ -247,8 +249,13 @@ TEST(HorizonTest, AnOldDiskBringsNoDeletedKeyBackWhateverItsPeersKnow) {
       cluster.Restart(node);
     }
     cluster.EditSent([are_replaced](InFlight& sent) {
-      if (!are_replaced && sent.message.kind == MessageKind::kHello)
-        sent.message.instance.epoch = Epoch(0);
+      Message& message = sent.message;
+      std::pair<transfer::RangeReply, transfer::Collected> reply;
+      if (!are_replaced && message.kind == MessageKind::kCompared &&
+          transfer::TopicOf(message.instance.seq) ==
+              transfer::Topic::kEntries &&
+          ReadAll(message.payload.bytes(), reply))
+        message.payload = ToPayload(reply.first);
     });
     cluster.Crash(3);
     cluster.ReplaceDisk(3, old);

@@ -202,7 +202,6 @@ void Transfer::AskFromStart(Phase phase, const Store& store,
   floor_ = next_floor_ = floors_.Get(streams);
   floor_at_ = now_;
   late_ = NodeSet();
-  AskWhoKnows(effects);
   AskFrom(phase == Phase::kChecking ? *doubts_.FirstFrom("") : "", store,
           effects);
 }
@@ -221,36 +220,9 @@ void Transfer::GoOn(std::string first, const Store& store, Streams& streams,
   AskFrom(*doubtful, store, effects);
 }
 
-void Transfer::AskWhoKnows(Effects& effects) const {
-  NodeSet to;
-  for (const NodeId peer : others_) {
-    if (!knows_.Contains(peer)) to.Insert(peer);
-  }
-  if (to.empty()) return;
-  effects.send.push_back({to, Tell(Hello{Hello::Meaning::kAsksWhoKnows})});
-}
-
-void Transfer::HandleHello(NodeId from, const Hello& hello, Effects& effects) {
-  using Meaning = Hello::Meaning;
-  if (hello.meaning == Meaning::kAsksWhoKnows ||
-      hello.meaning == Meaning::kAsksToo) {
-    effects.send.push_back(
-        {NodeSet::Of(from), Tell(Hello{Meaning::kKnowsCompare})});
-  }
-  // Earlier versions say no such thing.
-  if (hello.meaning != Meaning::kProcess &&
-      hello.meaning != Meaning::kKnowsCompare &&
-      hello.meaning != Meaning::kAsksToo) {
-    return;
-  }
-  knows_.Insert(from);
-  if (IsAsking() && inquiry_.asked.size() < proof_) AskAnother(effects);
-}
-
 void Transfer::HandlePeerUp(NodeId peer, Effects& effects) {
-  if (!IsAsking()) return;
-  effects.send.push_back(
-      {NodeSet::Of(peer), Tell(Hello{Hello::Meaning::kAsksWhoKnows})});
+  up_.Insert(peer);
+  if (IsAsking() && inquiry_.asked.size() < proof_) AskAnother(effects);
 }
 
 void Transfer::AskFrom(std::string first, const Store& store,
@@ -276,7 +248,7 @@ bool Transfer::AskAnother(Effects& effects) {
     for (uint64_t i = 0; i < nodes; ++i) {
       const NodeId peer(
           static_cast<uint32_t>((inquiry_.number.value() + i) % nodes));
-      if (!knows_.Contains(peer) || inquiry_.asked.Contains(peer) ||
+      if (!up_.Contains(peer) || inquiry_.asked.Contains(peer) ||
           (late_.Contains(peer) && !may_be_late)) {
         continue;
       }
@@ -318,7 +290,6 @@ void Transfer::Act(const Store& store, Streams& streams, Effects& effects) {
   }
   if (!AskAnother(effects)) {
     // What is newer than the floor here and there will be so everywhere soon.
-    AskWhoKnows(effects);
     Ask(inquiry_.asked, effects);
     if (static_cast<int>(inquiry_.answers.size()) < proof_) {
       const Duration longest = config_.resend_interval_max;
@@ -500,10 +471,8 @@ void Transfer::End(Streams& streams, Effects& effects) {
       doubts_ = Doubts(proof_, config_.waiting_reads_bytes_max);
     }
     // A peer may have the newer write. It repeats a lost watermark only in answer to a HELLO.
-    if (is_best_effort_ && !doubts_.empty()) {
-      effects.send.push_back(
-          {others_, Tell(Hello{Hello::Meaning::kAsksWhoKnows})});
-    }
+    if (is_best_effort_ && !doubts_.empty())
+      effects.send.push_back({others_, Tell(Hello())});
     phase_ = Phase::kWatching;
     deadline_ = now_ + kPatience * config_.resend_interval;
     return;

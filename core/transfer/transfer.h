@@ -2,8 +2,7 @@
 // keeps the writes any more: it was away for long, or its disk was empty or old.
 //
 //   the node                                         peers
-//   its streams stand still ── HELLO ─────►          do you know COMPARE?
-//                           ◄───── HELLO ──          yes
+//   its streams stand still
 //   a range of keys ── COMPARE(floor, digest) ──►    delivered up to the floor?
 //                   ◄── COMPARED ──                  the same, or what there is
 //   … range by range, until the last key …
@@ -26,9 +25,6 @@
 // One question is under way at a time, to as many peers as prove something. Who
 // is slow to answer is asked last. Memory: an answer per peer, each a run of the
 // store; and what the node lacks, which is on its way into the store.
-//
-// Released versions know neither message, and take them for lies. They ignore
-// what a HELLO has in `seq`.
 
 #ifndef DISTDB_CORE_TRANSFER_TRANSFER_H_
 #define DISTDB_CORE_TRANSFER_TRANSFER_H_
@@ -45,7 +41,6 @@
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/fields.h"
-#include "core/hello.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/payload.h"
@@ -105,13 +100,12 @@ class Transfer {
     Act(store, streams, effects);
     if (!IsAsking()) has_.clear();
   }
-  void HandleHello(NodeId from, const Hello& hello, Effects& effects);
   // A COMPARED. Returns what is to go into the store at once, if anything is.
   Payload HandleAnswer(NodeId from, const Message& message, const Store& store,
                        Streams& streams, Effects& effects);
   void HandlePeerUp(NodeId peer, Effects& effects);
   void HandlePeerDown(NodeId peer) {
-    knows_.Erase(peer);
+    up_.Erase(peer);
     brings_.Erase(peer);
   }
   void HandleTransit(const Transit& transit) {
@@ -150,8 +144,8 @@ class Transfer {
   // Whether this node has nothing yet, and enough peers have told of something. So
   // its disk may be new, and nobody shall take its store for that of the cluster.
   bool HasYetToBegin() const { return !begun_.empty(); }
-  // Peers that are up and answer questions.
-  NodeSet knows() const { return knows_; }
+  // The peers that are up.
+  NodeSet up() const { return up_; }
   // How many keys the peers have turned out to have lost, since the last call.
   uint64_t TakeLostByPeers() { return std::exchange(lost_by_peers_, 0); }
   // Whether there is nothing that the store should have and may not.
@@ -193,10 +187,10 @@ class Transfer {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(inquiry_, phase_, deadline_, now_, wait_, rounds_, floors_, named_,
-            has_seen_, seen_, seen_at_, rests_first_, has_records_, knows_,
-            late_, floor_, next_floor_, floor_at_, positions_, has_, runs_,
-            next_run_, bytes_, percent_, keys_, keys_told_, doubts_, found_,
-            begun_, brings_, number_at_, first_took_, looks_, vain_checks_,
+            has_seen_, seen_, seen_at_, rests_first_, has_records_, up_, late_,
+            floor_, next_floor_, floor_at_, positions_, has_, runs_, next_run_,
+            bytes_, percent_, keys_, keys_told_, doubts_, found_, begun_,
+            brings_, number_at_, first_took_, looks_, vain_checks_,
             distrusts_peers_, inherited_, found_collected_, lost_by_peers_);
   }
 
@@ -227,7 +221,6 @@ class Transfer {
   // The next question of either.
   void GoOn(std::string first, const Store& store, Streams& streams,
             Effects& effects);
-  void AskWhoKnows(Effects& effects) const;
   void AskFrom(std::string first, const Store& store, Effects& effects);
   // Where a few did not help, time is what is short.
   void AskAll(Effects& effects);
@@ -270,7 +263,7 @@ class Transfer {
   // Of all that is in doubt there are records (DoubtUntil): a start finds it again.
   bool has_records_ = false;
   bool distrusts_peers_ = false;
-  NodeSet knows_;
+  NodeSet up_;
   NodeSet late_;
   Floor floor_;
   // As it checks, the floor follows the own watermarks, a moment behind: then

@@ -744,34 +744,21 @@ TEST(TransferTest, ASilentPeerCostsLittle) {
   ExpectSameStore(cluster, 0, 3);
 }
 
-// A released version takes the new messages for lies. It does not say that it
-// knows them.
-TEST(TransferTest, WhoDoesNotKnowTheMessagesIsNotSentThem) {
+// Release beb9458 depends on both.
+TEST(TransferTest, ANodeSaysThatItAnswersCompareAndReadsCollected) {
+  using enum Hello::Meaning;
+  EXPECT_EQ(Tell({kProcess, NodeId(0), kProcessesBegin}).instance.epoch,
+            Epoch(1));
   Cluster cluster(4);
-  for (int i = 0; i < 20; ++i) cluster.Put(i % 4, Key(i), "v");
   cluster.Run();
-  int asked = 0;
-  cluster.EditSent([](InFlight& sent) {
-    const bool is_old = sent.from < 2 || sent.to < 2;
-    if (is_old && sent.message.kind == MessageKind::kHello &&
-        ReadHello(sent.message).meaning > Hello::Meaning::kAsksWhoKnows) {
-      sent.message = Tell(Hello());
-    }
+  int answers = 0;
+  cluster.EditSent([&](InFlight& sent) {
+    if (sent.to == 3 && sent.message == Tell(Hello{kKnowsCompare})) ++answers;
   });
-  cluster.DropWhere([&](const InFlight& sent) {
-    const bool is_old = sent.from < 2 || sent.to < 2;
-    const bool is_new = sent.message.kind == MessageKind::kCompare ||
-                        sent.message.kind == MessageKind::kCompared;
-    EXPECT_FALSE(is_old && is_new);
-    asked += is_new ? 1 : 0;
-    return is_old && sent.message.kind == MessageKind::kHello &&
-           ReadHello(sent.message).meaning == Hello::Meaning::kKnowsCompare;
-  });
-  LoseDiskAndRestart(cluster, 3);
+  for (const Hello::Meaning question : {kAsksWhoKnows, kAsksToo})
+    cluster.Step(0, Receive{NodeId(3), Tell(Hello{question})});
   cluster.Run();
-  EXPECT_GT(asked, 0);
-  // One that knows them proves nothing.
-  EXPECT_EQ(cluster.Get(3, Key(0)), "(nil)");
+  EXPECT_EQ(answers, 2);
 }
 
 }  // namespace

@@ -20,12 +20,6 @@ bool IsProposal(const Payload& payload, const Config& config) {
          IsWellFormedBatch(payload.bytes(), config.value_bytes_max);
 }
 
-// It has told nothing yet.
-bool IsSilent(const PeerView& peer) {
-  return std::all_of(peer.watermarks.begin(), peer.watermarks.end(),
-                     [](Seq told) { return told == Seq(0); });
-}
-
 // As far as the node itself knows that it has voted.
 std::vector<Seq> VotesOnDisk(const Streams& streams, NodeId self) {
   std::vector<Seq> votes = streams.KnownOf(self).votes;
@@ -76,11 +70,11 @@ void VoteRecovery::Act(WallTime wall_now, Streams& streams, Effects& effects) {
   // Who was cut off has time to answer, too.
   if (!AreEnoughUp(streams)) begun_at_ = now_;
   if (questions_ == 0 && first_ != Seq(0)) {
-    // As channels open, each peer says whether it can be asked.
     ++questions_;
     begun_at_ = now_;
     again_at_ = now_ + config_.resend_interval;
-    told_ = others_;
+    // The HELLO of such a process asks, as each channel opens.
+    if (HasNothing(number_)) told_ = others_;
   }
   if (first_ == Seq(0)) {
     // No answer to an earlier process may pass for one to this process.
@@ -96,16 +90,11 @@ void VoteRecovery::Act(WallTime wall_now, Streams& streams, Effects& effects) {
     told_ = NodeSet();
   }
   deadline_ = again_at_;
-  NodeSet asked;
-  NodeSet strangers;
-  for (const NodeId peer : others_) {
-    if (answers_.contains(peer) || told_.Contains(peer)) continue;
-    (knows_.Contains(peer) ? asked : strangers).Insert(peer);
-  }
-  told_ = told_ | asked | strangers;
-  if (!strangers.empty()) {
-    effects.send.push_back({strangers, Tell(Hello{Hello::Meaning::kAsksToo})});
-  }
+  const NodeSet asked = others_.Where([&](NodeId peer) {
+    return !answers_.contains(peer) && !told_.Contains(peer) &&
+           streams.View(peer).up;
+  });
+  told_ = told_ | asked;
   if (!asked.empty()) {
     effects.send.push_back(
         {asked, MessageWith(first_, MessageKind::kCompare, number_, config_)});
@@ -160,14 +149,9 @@ bool VoteRecovery::IsAnswered(const Streams& streams) const {
   const bool has_lost = MayHaveLostProposal(streams);
   // The lost disk is the one fault that four to six nodes survive: all others answer.
   if (has_lost && proof_ == 2) return false;
-  // Who speaks of other things only is of an earlier version.
   bool will_answer = false;
-  for (const NodeId peer : others_) {
-    if (answers_.contains(peer)) continue;
-    const PeerView view = streams.View(peer);
-    will_answer =
-        will_answer || (view.up && (knows_.Contains(peer) || IsSilent(view)));
-  }
+  for (const NodeId peer : others_)
+    will_answer |= !answers_.contains(peer) && streams.View(peer).up;
   const bool is_enough = missing < proof_;
   Duration patience = 4 * config_.resend_interval;
   if (is_enough) patience = config_.resend_interval;

@@ -111,20 +111,17 @@ class VoteRecovery {
   // How many nodes must be up, this one included, before it can propose. 0 if it proposes already,
   // or seems to have its disk.
   int NodesNeeded(const Streams& streams) const;
-  // A peer is there. It has time to answer, and again when it turns out that it can
-  // be asked.
-  void HandlePeer(NodeId peer) { GiveTime(peer, met_); }
-  void HandleKnowing(NodeId peer) {
-    if (!asked_.Contains(peer)) told_.Erase(peer);
-    GiveTime(peer, asked_);
+  // A peer has come up. The first time, it gets time to answer.
+  void HandlePeer(NodeId peer) {
+    if (!IsUnderWay() || met_.Contains(peer)) return;
+    met_.Insert(peer);
+    begun_at_ = deadline_ = now_;
   }
-  // `knows`: peers that can be asked.
-  void HandleTick(Time now, WallTime wall_now, NodeSet knows, Streams& streams,
+  void HandleTick(Time now, WallTime wall_now, Streams& streams,
                   Effects& effects) {
     // While it stood still itself it heard nobody, and answers may be on their way.
     if (now > now_ + 2 * config_.resend_interval) begun_at_ = now;
     now_ = now;
-    knows_ = knows;
     if (now >= deadline_) Act(wall_now, streams, effects);
   }
   void HandleAnswer(NodeId from, const Message& message, Streams& streams,
@@ -142,17 +139,11 @@ class VoteRecovery {
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(deadline_, now_, holds_, begun_at_, number_, first_, questions_,
-            again_at_, told_, met_, asked_, knows_, had_nothing_, is_patient_,
-            has_lost_, answers_, said_, said_bytes_, promised_);
+            again_at_, told_, met_, had_nothing_, is_patient_, has_lost_,
+            answers_, said_, said_bytes_, promised_);
   }
 
  private:
-  // Once for each peer.
-  void GiveTime(NodeId peer, NodeSet& given) {
-    if (!IsUnderWay() || given.Contains(peer)) return;
-    given.Insert(peer);
-    begun_at_ = deadline_ = now_;
-  }
   void Act(WallTime wall_now, Streams& streams, Effects& effects);
   void AskFrom(Seq first);
   // Whether this node seems to have its disk.
@@ -177,12 +168,10 @@ class VoteRecovery {
   Time begun_at_;      // The question under way was asked first.
   Seq number_ = kRecallsBegin;
   Seq first_;
-  uint64_t questions_ = 0;  // Asked since it began.
-  NodeSet told_;            // Those that it has asked, which
-  Time again_at_;           // it does again then.
-  NodeSet met_;             // Who was given time since it was up,
-  NodeSet asked_;           // and since it could be asked.
-  NodeSet knows_;
+  uint64_t questions_ = 0;    // Asked since it began.
+  NodeSet told_;              // Those that it has asked, which
+  Time again_at_;             // it does again then.
+  NodeSet met_;               // The peers that were given time.
   bool had_nothing_ = false;  // On its disk.
   bool is_patient_ = false;   // It waits also for peers that are not up.
   bool has_lost_ = false;     // Others know more of it than it does.

@@ -13,7 +13,6 @@
 #include "core/members.h"
 #include "core/modes.h"
 #include "core/replica.h"
-#include "core/replica/expiry_wait.h"
 #include "core/replica/health.h"
 #include "core/service/health.h"
 #include "core/store/store.h"
@@ -107,8 +106,6 @@ NodeView Reporter::View() const {
   if (view.keys_deleted > 1) {  // One always stays.
     view.deleted_held_by = replica.horizon().HeldUpBy(replica.replicator());
   }
-  view.expiry_waits_for =
-      ExpiryWaitsFor(replica.config(), replica.store(), replica.replicator());
   view.keys_corrected = replica.scrub().corrected();
   view.knows_time = replica.CheckKnowsTime().ok();
   view.expiries_ahead = replica.ExpiriesAhead();

@@ -224,7 +224,6 @@ TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
   view.leadership.emplace();
   view.founding.emplace();
   view.deleted_held_by.Insert(NodeId(3));
-  view.expiry_waits_for.Insert(NodeId(3));
   view.filling.emplace();
   view.members_list = 1;
   view.replicated_users = 0;

@@ -116,7 +116,6 @@ struct NodeView {
   uint64_t keys_deleted =
       0;  // That are not forgotten (transfer/tombstone_horizon.h).
   NodeSet deleted_held_by;      // Who keeps others from forgetting these.
-  NodeSet expiry_waits_for;     // See expiry_wait.h.
   uint64_t keys_corrected = 0;  // See transfer/scrub.h.
   bool knows_time = true;       // See core/replica/timekeeper.h.
   int64_t expiries_ahead = 0;   // See Replica::ExpiriesAhead.

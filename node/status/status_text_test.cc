@@ -252,14 +252,6 @@ TEST(StatusTextTest, KeysThatWereWrongAreTold) {
   EXPECT_THAT(StatusText(view), HasSubstr("\nkeys_corrected: 2\n"));
 }
 
-TEST(StatusTextTest, ItNamesTheNodesForWhichExpiriesWait) {
-  NodeView view = ViewOf(4, 3);
-  EXPECT_THAT(StatusText(view), Not(HasSubstr("expiry")));
-  view.expiry_waits_for = NodeSet::Of(NodeId(3));
-  EXPECT_THAT(StatusText(view), AllOf(HasSubstr("\nhealthy: yes\n"),
-                                      HasSubstr("\nexpiry_waits_for: 4\n")));
-}
-
 TEST(StatusTextTest, ItIsHealthyWhileWritesGoOnAndNothingIsWrong) {
   constexpr char kYes[] = "\nhealthy: yes\n";
   constexpr char kNo[] = "\nhealthy: no\n";

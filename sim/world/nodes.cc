@@ -135,7 +135,6 @@ Config Nodes::ConfigOf(NodeId node) {
   config.signer = &host.signer;
   config.rare_events = host.rare_events.get();
   config.raft.process = host.incarnation;
-  config.bracha.members_let_keys_expire = true;
   if (host.lost_disk) config.raft.has_its_disk = false;
   return config;
 }

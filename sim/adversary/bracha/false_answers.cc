@@ -6,7 +6,6 @@
 
 #include "absl/status/statusor.h"
 #include "core/fields.h"
-#include "core/hello.h"
 #include "core/store/batch.h"
 #include "core/store/entry_codec.h"
 #include "core/store/store.h"
@@ -22,14 +21,7 @@ void FalseAnswers::HandleMessage(NodeId liar, NodeId from,
     return HandlePull(liar, from, message);
   }
   if (stage_.Hardness(AdversaryName::kFalseAnswers) == 0) return;
-  if (message.kind == MessageKind::kHello) HandleHello(liar, from, message);
   if (message.kind == MessageKind::kCompare) HandleCompare(liar, from, message);
-}
-
-void FalseAnswers::HandleHello(NodeId liar, NodeId from, const Message& hello) {
-  if (ReadHello(hello).meaning == Hello::Meaning::kAsks) return;
-  stage_.SayAfter(kMillisecond, liar, from,
-                  Tell(Hello{Hello::Meaning::kKnowsCompare}));
 }
 
 void FalseAnswers::HandleRecall(NodeId liar, NodeId from,

@@ -23,7 +23,6 @@ class FalseAnswers : public Adversary {
 
  private:
   void HandlePull(NodeId liar, NodeId from, const Message& pull);
-  void HandleHello(NodeId liar, NodeId from, const Message& hello);
   void HandleCompare(NodeId liar, NodeId from, const Message& question);
   void HandleRecall(NodeId liar, NodeId from, const Message& question);
   template <typename Known>
