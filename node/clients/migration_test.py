@@ -10,10 +10,8 @@ import json
 import os
 import re
 import socket
-import socketserver
 import subprocess
 import tempfile
-import threading
 import unittest
 import urllib.error
 import urllib.request
@@ -139,15 +137,6 @@ class EtcdFormatCluster(Distdb):
         super().prepare()
         with self.config(0).open('a') as config:
             config.write('etcd_format_snapshots: true\n')
-
-
-class EarlierNode(socketserver.BaseRequestHandler):
-    """Knows DISTDB.BACKUP with HISTORY, but no later word. Its store is empty."""
-
-    def handle(self) -> None:
-        while request := self.request.recv(4096):
-            self.request.sendall(b'*5\r\n:1\r\n:1\r\n$0\r\n\r\n$1\r\n7\r\n:1\r\n'
-                                 if b'HISTORY' in request else b'-ERR syntax error\r\n')
 
 
 class MigrationTest(unittest.TestCase):
@@ -345,16 +334,6 @@ class MigrationTest(unittest.TestCase):
             for words in (['backup', file, '--skip_damaged', addr(cluster)],
                           ['restore', file, '--dry_run']):
                 self.assertIn('keys may be missing', succeed(DISTDB, *words))
-
-    def test_an_earlier_node_gives_a_backup_but_no_export(self) -> None:
-        with contextlib.ExitStack() as stack:
-            node = stack.enter_context(socketserver.TCPServer(('127.0.0.1', 0), EarlierNode))
-            threading.Thread(target=node.serve_forever).start()
-            stack.callback(node.shutdown)
-            backup = DISTDB, 'backup', f'--addr=127.0.0.1:{node.server_address[1]}'
-            succeed(*backup, self.folder / 'earlier', '--stale')
-            self.assertIn('upgrade it', run(*backup, '--format=etcd', self.folder / 'none')[2])
-            self.assertEqual(list(self.folder.glob('none*')), [])
 
 
 if __name__ == '__main__':

@@ -380,7 +380,6 @@ int RunStatus(const std::vector<std::string>&) {
     Print(replaces ? absl::StrCat("\033[H\033[2J",
                                   FirstLines(*text, size.ws_row - 1))
                    : *text);
-    // Nodes of earlier releases do not say so.
     return is_healthy ? kExitDone : kExitFailed;
   };
   int code = WithClient(ConnectToCluster, print);

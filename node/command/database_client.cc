@@ -31,19 +31,10 @@ constexpr Duration kConnectTimeout = 3 * kSecond;
 constexpr Duration kSignInTimeout = 5 * kSecond;
 constexpr uint32_t kPageKeys = 1000;
 
-// How a node answers to arguments that its release does not know.
-constexpr absl::string_view kWrongNumber = "ERR wrong number of arguments";
-
 absl::Status Unexpected(const RespValue& value) {
   return absl::DataLossError(absl::StrCat("unexpected response of type ",
                                           static_cast<int>(value.type),
                                           "; is this a distdb node?"));
-}
-
-// Whether the node's release does not know an optional argument.
-bool IsUnknownWord(const absl::Status& status) {
-  return absl::StrContains(status.message(), kWrongNumber) ||
-         absl::StrContains(status.message(), "ERR syntax error");
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> AsBackupPage(
@@ -71,7 +62,7 @@ constexpr absl::string_view kNothingWasDone[] = {"LOADING", "TRYAGAIN",
 // Far more than a status or a listing. A Byzantine node must not fill the command's memory.
 constexpr size_t kOtherNodeReplyMax = 2 << 20;
 
-// In the refusal of a backup, also by earlier releases.
+// In the refusal of a backup.
 constexpr absl::string_view kLacksData = "this node is still catching up";
 
 bool DidNothing(const absl::Status& status) {
@@ -174,13 +165,6 @@ absl::StatusOr<std::string> DatabaseClient::Put(
   }
   absl::StatusOr<RespValue> answer =
       Call(std::move(words), Repeat::kIfNothingWasDone);
-  if (expires_in_ms.has_value() &&
-      absl::StrContains(answer.status().message(), kWrongNumber)) {
-    return absl::UnimplementedError(
-        "nothing was written: this node runs an older release, whose put does "
-        "not support an expiry; upgrade it, or use redis-cli: SET KEY VALUE PX "
-        "MILLISECONDS");
-  }
   if (!answer.ok()) return answer.status();
   return std::move(answer->text);
 }
@@ -236,7 +220,7 @@ absl::StatusOr<std::vector<KeyValue>> DatabaseClient::ListAtOnce(
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginAtNodeWithData(
-    const Requests& alternatives) {
+    const std::vector<std::string>& words) {
   absl::Status barrier;
   for (size_t left = access_.nodes.size();; --left) {
     // A linearizable read makes a lagging node apply all acknowledged writes. Once it has failed
@@ -247,14 +231,12 @@ absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginAtNodeWithData(
     if (absl::StartsWith(barrier.message(), "NOPERM")) {
       const absl::Status keyless =
           CallIdempotent({"DISTDB.BACKUP", "0", "BARRIER"}).status();
-      if (!IsUnknownWord(keyless)) barrier = keyless;
+      // Release beb9458 has no BARRIER.
+      if (!absl::StartsWith(keyless.message(), "ERR syntax error"))
+        barrier = keyless;
     }
     if (HasFailed(barrier)) Reconnect();
-    absl::StatusOr<RespValue> answer;
-    for (const std::vector<std::string>& words : alternatives) {
-      answer = Call(words, Repeat::kNowhere);
-      if (!IsUnknownWord(answer.status())) break;
-    }
+    absl::StatusOr<RespValue> answer = Call(words, Repeat::kNowhere);
     const bool is_unable =
         HasFailed(answer.status()) ||
         absl::StrContains(answer.status().message(), kLacksData);
@@ -266,32 +248,17 @@ absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginAtNodeWithData(
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginBackup() {
-  return BeginAtNodeWithData({{"DISTDB.BACKUP", "0", "USERS"},
-                              {"DISTDB.BACKUP", "0", "HISTORY"},
-                              {"DISTDB.BACKUP", "0"}});
+  return BeginAtNodeWithData({"DISTDB.BACKUP", "0", "USERS"});
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginExport() {
-  absl::StatusOr<BackupPage> page =
-      BeginAtNodeWithData({{"DISTDB.BACKUP", "0", "EXPORT"}});
-  if (IsUnknownWord(page.status())) {
-    return absl::UnimplementedError(
-        "this node runs an older release, which cannot export for etcd; "
-        "upgrade it");
-  }
-  return page;
+  return BeginAtNodeWithData({"DISTDB.BACKUP", "0", "EXPORT"});
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::BeginBackupOfIntact(
     bool exports) {
-  absl::StatusOr<BackupPage> page = BeginAtNodeWithData(
-      {{"DISTDB.BACKUP", "0", exports ? "EXPORT" : "USERS", "SKIPDAMAGED"}});
-  if (IsUnknownWord(page.status())) {
-    return absl::UnimplementedError(
-        "this node runs an older release, which cannot skip damaged values; "
-        "omit --skip_damaged, or stop the node and pass --data_dir");
-  }
-  return page;
+  return BeginAtNodeWithData(
+      {"DISTDB.BACKUP", "0", exports ? "EXPORT" : "USERS", "SKIPDAMAGED"});
 }
 
 absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::NextBackupPage(
@@ -301,7 +268,6 @@ absl::StatusOr<DatabaseClient::BackupPage> DatabaseClient::NextBackupPage(
 }
 
 std::string DatabaseClient::BackupSignature(uint64_t session) {
-  // An earlier release answers with an error.
   const absl::StatusOr<RespValue> answer = Call(
       {"DISTDB.BACKUP", absl::StrCat(session), "SIGNATURE"}, Repeat::kNowhere);
   return answer.ok() ? answer->text : "";
@@ -392,11 +358,6 @@ absl::StatusOr<std::string> DatabaseClient::Members(
     std::vector<std::string> words) {
   words.insert(words.begin(), "DISTDB.MEMBERS");
   absl::StatusOr<RespValue> answer = Call(std::move(words));
-  if (absl::StrContains(answer.status().message(), "unknown command")) {
-    return absl::UnimplementedError(
-        "this node runs an older release, which does not support "
-        "reconfiguration; upgrade it first");
-  }
   if (!absl::IsAborted(answer.status())) {
     if (!answer.ok()) return answer.status();
     return std::move(answer->text);
@@ -486,11 +447,6 @@ absl::StatusOr<std::string> DatabaseClient::Status() {
 
 absl::StatusOr<std::string> DatabaseClient::StatusJson() {
   absl::StatusOr<RespValue> answer = Call({"DISTDB.STATUS", "JSON"});
-  if (absl::StrContains(answer.status().message(), kWrongNumber)) {
-    return absl::UnimplementedError(
-        "this node runs an older release, which serves its JSON status only at "
-        "/status over HTTP; upgrade it, or omit --json");
-  }
   if (!answer.ok()) return answer.status();
   return std::move(answer->text);
 }

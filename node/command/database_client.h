@@ -90,7 +90,7 @@ class DatabaseClient {
     absl::Status barrier;
     std::vector<std::string> skipped;  // See BackupSession::Page.
   };
-  // The first page, with all that the node's release can send.
+  // The first page, with revisions, leases and users.
   absl::StatusOr<BackupPage> BeginBackup();
   // The same for BackupDetail::kExport.
   absl::StatusOr<BackupPage> BeginExport();
@@ -169,9 +169,9 @@ class DatabaseClient {
 
   absl::StatusOr<RespValue> Call(std::vector<std::string> words,
                                  Repeat repeat = Repeat::kAlways);
-  // Sends the first of `alternatives` that the node's release knows. Passes over the nodes that
-  // fail, or refuse because they lack their data.
-  absl::StatusOr<BackupPage> BeginAtNodeWithData(const Requests& alternatives);
+  // Passes over the nodes that fail, or refuse because they lack their data.
+  absl::StatusOr<BackupPage> BeginAtNodeWithData(
+      const std::vector<std::string>& words);
   // An error that is an answer is a Status here, Aborted.
   absl::StatusOr<std::vector<RespValue>> CallAll(const Requests& requests,
                                                  Repeat repeat);

@@ -8,7 +8,6 @@
 
 #include "absl/flags/declare.h"
 #include "absl/flags/flag.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
@@ -160,9 +159,6 @@ void EpochClient::EndCall(Contact& contact, Duration interval) {
       contact.refusal =
           absl::StrCat("its key is not the one in ", dir_,
                        "; copy its current configuration file there");
-  } else if (absl::IsUnimplemented(status) ||
-             absl::StrContains(status.message(), "fixed membership")) {
-    contact.refusal = "it runs an older release; upgrade it";
   } else if (!absl::IsUnavailable(status) &&
              !absl::IsDeadlineExceeded(status)) {
     contact.refusal = std::string(status.message());

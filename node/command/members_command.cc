@@ -450,11 +450,6 @@ int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
 }
 
 int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
-  if (EntryFormatAt(client) == 0) {
-    return Fail(kExitFailed,
-                "the contacted node runs an older release; restart every node "
-                "with this release first");
-  }
   // From then on the key that marks it would mean nothing.
   if (const auto marker = client.Get(kRestoreMarkerKey, {.stale = true});
       marker.ok() && marker->has_value() &&

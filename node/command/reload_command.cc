@@ -79,11 +79,9 @@ int RunReload(const std::vector<std::string>& arguments) {
   }
   pollfd answered{.fd = socket.get(), .events = POLLIN, .revents = 0};
   if (poll(&answered, 1, kPatienceMs) != 1) {
-    return Fail(
-        kExitFailed,
-        absl::StrCat("process ", process,
-                     " did not confirm the reload: it is still starting, or "
-                     "runs an older release; see its log"));
+    return Fail(kExitFailed, absl::StrCat("process ", process,
+                                          " did not confirm the reload: it may "
+                                          "still be starting; see its log"));
   }
   char why[4096];
   const ssize_t size = recv(socket.get(), why, sizeof(why), 0);

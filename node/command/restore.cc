@@ -189,11 +189,11 @@ class Restorer {
     if (id_ == 0 && absl::StartsWith(begun.message(), "ERR ")) {
       const bool lacks_command =
           absl::StrContains(begun.message(), "unknown command");
-      report_(absl::StrCat(
-          "restoring without revisions, and with expiry times "
-          "instead of leases: ",
-          lacks_command ? "this cluster's mode or release has neither"
-                        : begun.message().substr(4)));
+      report_(
+          absl::StrCat("restoring without revisions, and with expiry times "
+                       "instead of leases: ",
+                       lacks_command ? "this cluster's mode has neither"
+                                     : begun.message().substr(4)));
       return absl::OkStatus();
     }
     keeps_history_ = begun.ok();

@@ -123,7 +123,7 @@ bool ParseUndoName(absl::Span<const absl::string_view> names,
   return found != names.end();
 }
 
-// OutOfRange: the history lacks one of the revisions. Unimplemented: the release lacks `mode`.
+// OutOfRange: the history lacks one of the revisions.
 absl::StatusOr<RespValue> AskUndo(DatabaseClient& client,
                                   const etcd::Undo& undo,
                                   const std::string& start,
@@ -136,18 +136,12 @@ absl::StatusOr<RespValue> AskUndo(DatabaseClient& client,
   absl::string_view error = answer.status().message();
   if (absl::ConsumePrefix(&error, kBadRevisionError))
     return absl::OutOfRangeError(error);
+  // Release beb9458 has no SKIPUNKNOWN.
   if (absl::StartsWith(error, "ERR wrong number")) {
     return absl::FailedPreconditionError(
         "this node runs an older release, which cannot tell whether a key had "
         "a Redis expiry; upgrade it, select another node with --addr, or pass "
         "--assume_no_expiry");
-  }
-  if (absl::StartsWith(error, "ERR unknown command") ||
-      absl::StartsWith(error, "ERR syntax")) {
-    return absl::UnimplementedError(
-        "this node runs an older release, which does not support this undo; "
-        "upgrade "
-        "it, or select another node with --addr");
   }
   return answer;
 }
@@ -213,20 +207,8 @@ absl::StatusOr<Revision> RevisionAt(DatabaseClient& client, etcd::Undo undo,
   const absl::StatusOr<RespValue> answer = AskUndo(client, undo, "", "TIME");
   if (!answer.ok()) return answer.status();
   const std::vector<RespValue>& parts = answer->elements;
-  if (parts.size() != 2 && parts.size() != 4) return UnexpectedUndoReply();
+  if (parts.size() != 2) return UnexpectedUndoReply();
   const auto revision = static_cast<Revision>(parts[0].integer);
-  // An older release knows only one time a minute.
-  if (parts[1].integer != absl::ToUnixMillis(time)) {
-    undo.to = revision;
-    const absl::StatusOr<UndoReply> now =
-        AskUndoPage(client, undo, "", /*applies=*/false);
-    if (!now.ok()) return now.status();
-    const Revision next = parts.size() == 4
-                              ? static_cast<Revision>(parts[2].integer)
-                              : now->revision;
-    if (next != revision)
-      return absl::OutOfRangeError(WhyTimeIsAmbiguous(revision, next));
-  }
   PrintUndoNote(absl::StrCat(
       "The revision at ",
       absl::FormatTime(absl::RFC3339_sec, time, absl::LocalTimeZone()), " was ",
@@ -234,7 +216,7 @@ absl::StatusOr<Revision> RevisionAt(DatabaseClient& client, etcd::Undo undo,
   return revision;
 }
 
-// Adds up the replies to QUOTAS or SIZE, which must come in the order of the pages.
+// Adds up the replies to QUOTAS, which must come in the order of the pages.
 class UndoDemand {
  public:
   // False: the reply is malformed.
@@ -246,10 +228,6 @@ class UndoDemand {
       return false;
     added_ += {parts[2].integer, parts[3].integer};
     room_ = {parts[5].integer, parts[6].integer};
-    // SIZE tells only the net change of one grant.
-    if (parts.size() == kFirstGrant)
-      Charge("the prefix's grant", {parts[4].integer, parts[4].integer},
-             parts[7].integer);
     for (size_t i = kFirstGrant; i < parts.size(); i += kPerGrant) {
       Charge("grant " + Escaped(parts[i].text),
              {parts[i + 1].integer, parts[i + 2].integer},
@@ -294,22 +272,8 @@ class UndoDemand {
 absl::Status CheckUndoRoom(DatabaseClient& client, const etcd::Undo& undo) {
   absl::Time progress_at = absl::Now() + kUndoProgressInterval;
   UndoDemand demand;
-  std::string mode = "QUOTAS";
   for (std::string start;;) {
-    absl::StatusOr<RespValue> answer = AskUndo(client, undo, start, mode);
-    if (absl::IsUnimplemented(answer.status()) && mode == "QUOTAS") {
-      mode = "SIZE";
-      demand = UndoDemand();
-      start.clear();
-      continue;
-    }
-    if (absl::IsUnimplemented(answer.status())) {
-      PrintUndoNote(
-          "Warning: this node runs an older release, which cannot tell whether "
-          "the undo "
-          "fits. Its writes may compact the revision that it reads.");
-      return absl::OkStatus();
-    }
+    absl::StatusOr<RespValue> answer = AskUndo(client, undo, start, "QUOTAS");
     if (!answer.ok()) return answer.status();
     std::vector<RespValue>& parts = answer->elements;
     if (!demand.Add(parts)) return UnexpectedUndoReply();

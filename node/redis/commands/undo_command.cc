@@ -29,9 +29,9 @@
 namespace distdb {
 namespace {
 
-enum class UndoMode : uint8_t { kPlan, kApply, kSize, kQuotas, kTime };
-constexpr absl::string_view kUndoModeNames[] = {"plan", "apply", "size",
-                                                "quotas", "time"};
+enum class UndoMode : uint8_t { kPlan, kApply, kQuotas, kTime };
+constexpr absl::string_view kUndoModeNames[] = {"plan", "apply", "quotas",
+                                                "time"};
 
 constexpr absl::string_view kNoHistoryYet =
     "there is no MVCC history yet, so nothing can be undone; it begins with "
@@ -53,6 +53,14 @@ std::string PinUndoRevisions(const etcd::Undo& undo, const Store& store,
         history->compacted(), ", and `distdb retention` sets how much is kept");
   }
   return "";
+}
+
+std::string WhyTimeIsAmbiguous(Revision low, Revision high) {
+  return absl::StrCat(
+      "the times that this node knows cannot tell which revision from ", low,
+      " to ", high,
+      " was current then; compare the previews of --to_revision=", low,
+      " and --to_revision=", high, ", or ask another node with --addr");
 }
 
 void AppendRevisionAt(int64_t time, const Store& store,
@@ -184,7 +192,6 @@ class UndoTask : public Task, private StoreReader {
       if (page_.charges.contains(*payer)) net = page_.charges.at(*payer).net;
       left = std::max<int64_t>(backend_.QuotaLeft(*payer), 0);
     }
-    if (mode_ == UndoMode::kSize) page_.charges.clear();
     RenderHead(6 + 4 * page_.charges.size());
     for (const int64_t each : {page_.added.memory, page_.added.history, net,
                                room.memory, room.history, left})
@@ -239,14 +246,6 @@ std::string WhyNoRoom(const etcd::UndoBytes& added,
                "; raise `distdb retention --max_size`");
   }
   return "";
-}
-
-std::string WhyTimeIsAmbiguous(Revision low, Revision high) {
-  return absl::StrCat(
-      "the times that this node knows cannot tell which revision from ", low,
-      " to ", high,
-      " was current then; compare the previews of --to_revision=", low,
-      " and --to_revision=", high, ", or ask another node with --addr");
 }
 
 TaskPtr ParseUndo(CommandArguments& arguments, const CommandContext& context) {

@@ -1,22 +1,21 @@
 // DISTDB.UNDO: one page of `distdb undo` (core/etcd/undo.h).
 //
-//   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY|SIZE|QUOTAS [SKIPUNKNOWN]
+//   DISTDB.UNDO prefix to_revision from_revision start PLAN|APPLY|QUOTAS [SKIPUNKNOWN]
 //   DISTDB.UNDO prefix unix_milliseconds 0 "" TIME
 //
 // Except with APPLY, from_revision 0 means the current one. SKIPUNKNOWN leaves out versions that
-// may have had a Redis expiry. Releases that know of no expiries refuse that word.
+// may have had a Redis expiry.
 // The reply is one array:
 //
 //   the revision at which the page was planned
 //   the `start` of the next page, or nil
 //   then for each key: the key, its action, and its state, by the names below
 //
-// With SIZE, six numbers follow in place of the keys: what the page adds to the memory, the history
-// and the usage of the prefix's grant, and then the room for each. QUOTAS continues that reply with
-// each grant that the page charges: its name, its UndoCharge, and the rest of its quota.
+// With QUOTAS, six numbers follow in place of the keys: what the page adds to the memory, the
+// history and the usage of the prefix's grant, and then the room for each. Then comes each grant
+// that the page charges: its name, its UndoCharge, and the rest of its quota.
 // TIME replies with the revision that was current then, and that time, or with an error that names
-// the candidates. Earlier releases reply with the last revision whose time is recorded up to then,
-// that recorded time, and the next such pair if there is one.
+// the candidates.
 //
 // Each page follows a linearizable read, and its writes are one revision. Any page may be repeated
 // at any node. Each pins to_revision at its node, and none is applied that would compact it.
@@ -46,8 +45,6 @@ inline constexpr absl::string_view kBadRevisionError = "BADREVISION ";
 // Names the limit to raise; empty if all fits.
 std::string WhyNoRoom(const etcd::UndoBytes& added,
                       const etcd::UndoBytes& room);
-
-std::string WhyTimeIsAmbiguous(Revision low, Revision high);
 
 TaskPtr ParseUndo(CommandArguments& arguments, const CommandContext& context);
 
