@@ -1,238 +1,274 @@
 #!/usr/bin/env python3.15
-"""What clusters of earlier releases have stored opens whole, before and after `distdb upgrade`.
+"""What clusters of each release have stored opens whole, before and after `distdb upgrade`.
 
-`released_data_test.py --store RELEASE PROGRAM` wrote each archive, with that release's program.
+It opens every fixture with all nodes up, and a sample with one node down and with one disk lost.
+--long does the last two with every fixture. It writes only to clusters in the latest entry format.
+DISTDB names another program, and `-k PATTERN` selects tests.
 """
 
-import base64
 import contextlib
 import json
+import os
 import re
 import subprocess
 import sys
-import tarfile
 import unittest
-import urllib.request
+from pathlib import Path
 
-from etcd_servers import Distdb
-from launcher import wait_until
+from launcher import PATIENCE, wait_until
+from stored_cluster import (LEASE, RELEASES, Fixture, Recorded, StoredCluster, encoded,
+                            fixtures_of)
+from stored_logs import STATES
 
-NODES = {'raft': 3, 'ordered': 4, 'bracha': 5}
-ENTRY_FORMATS = {'c7bae6b': {'raft': 2, 'ordered': 3}, '715b95d': {'raft': 4, 'ordered': 4},
-                 'beb9458': {'raft': 4, 'ordered': 4, 'bracha': None}}
-KEYS = 40
-LEASE = '9'
-
-
-def archive_of(release):
-    return f'testdata/releases/{release}.tar.xz'
-
-
-def encoded(text):
-    return base64.b64encode(text.encode()).decode()
-
-
-def value_of(key, turn):
-    """Half of them are long enough to stay in the log from entry format 4 on."""
-    return encoded(f'{key}/{turn};' * (1 if key % 2 else 600))
+PROGRAM = os.environ.get('DISTDB', 'node/distdb')
+LATEST_FORMAT = 4
+KILLED = [fixture for release in RELEASES for fixture in fixtures_of(release)]
+# These were killed at rest, after many snapshots. Their archives hold no configurations, keys or
+# records.
+IDLE = [Fixture(*each, 'idle') for each in (
+    ('c7bae6b', 'raft', 2), ('c7bae6b', 'ordered', 3), ('715b95d', 'raft', 4),
+    ('715b95d', 'ordered', 4), ('beb9458', 'raft', 4), ('beb9458', 'ordered', 4),
+    ('beb9458', 'bracha', 0))]
+SAMPLE = ('beb9458_raft_1_switch_on_one', 'beb9458_ordered_1_switch_on_two', 'beb9458_bracha_idle')
 
 
-class Stored(Distdb):
-    """Has the identity and the settings under which the archive was written."""
+def record_of_idle(mode):
+    def keys(turn_of):
+        return {f'k{key:02}': {'value': f'{key}/{turn_of(key)};' * (1 if key % 2 else 600)}
+                for key in range(40)}
 
-    def __init__(self, program, release, mode, unpacks=True):
-        super().__init__(program, NODES[mode], mode=mode)
-        self.release = release
-        self.entry_format = ENTRY_FORMATS[release][mode]
-        self.nodes = range(len(self.ports))
-        self.unpacks = unpacks
+    if mode == 'bracha':
+        return Recorded(keys(lambda key: int(key < 20)))
+    recorded = Recorded(keys(lambda _: 11), earlier_revision=1 + 11 * 40,
+                        earlier_keys=keys(lambda _: 10), lease_ttls={LEASE: '1000000000'})
+    recorded.keys['k39']['lease'] = LEASE
+    if mode == 'ordered':
+        recorded.grants = ['app']
+    else:
+        recorded.user_roles = {'app': ['readers']}
+    return recorded
+
+
+class Reopened(StoredCluster):
+    """A fixture under today's program. Only its ports are new."""
+
+    def __init__(self, fixture):
+        # That cluster is in its second epoch, which began with the removal of its fifth node.
+        self.has_lost_node = fixture.state == 'idle' and fixture.mode == 'bracha'
+        super().__init__(PROGRAM, fixture, 5 if self.has_lost_node else 0)
 
     def prepare(self):
-        super().prepare()
-        edits = {r'cluster_id: .*': 'cluster_id: 7 segment_bytes: 65536 snapshot_log_bytes: 65536',
-                 r'first_entry_format: .*': f'first_entry_format: {self.entry_format}',
-                 r'value_bytes_max: .*': ''}
-        for number, key in enumerate(sorted(self.data.glob('**/*.pem')), 1):
-            drawn = self.public_key(key)
-            lines = key.read_text().splitlines()
-            lines[1] = base64.b64encode(
-                base64.b64decode(lines[1])[:-32] + bytes([number]) * 32).decode()
-            key.write_text('\n'.join(lines) + '\n')
-            edits[re.escape(drawn)] = self.public_key(key)
-        for config in map(self.config, self.nodes):
-            for old, new in edits.items():
-                config.write_text(re.sub(old, new, config.read_text()))
-        if self.unpacks:
-            subprocess.run(['tar', '-xf', archive_of(self.release), '-C', self.data,
-                            '--strip-components=1', self.mode], check=True)
-        for members in self.data.glob('node-*/members'):
-            ports = iter([self.base + node + above for node in self.nodes for above in (100, 0)])
-            members.write_text(re.sub(r'(?<=127\.0\.0\.1:)\d+',
-                                      lambda _, ports=ports: str(next(ports)), members.read_text()))
+        if self.fixture.state == 'idle':
+            super().prepare()
+            self.fix_identity()
+            for marker in self.data.glob('node-*/founding'):  # No release has written one.
+                marker.unlink()
+            self.unpack(self.mode)
+            self.recorded = record_of_idle(self.mode)
+        else:
+            self.unpack(self.fixture.name)
+            self.recorded = Recorded(**json.loads((self.data / 'recorded.json').read_text()))
+        for file in self.data.rglob('*'):
+            if re.fullmatch(r'node-\d\.textproto|members(\.current|\.first)?', file.name):
+                self.move_ports(file)
+        for node in self.nodes:
+            text = re.sub(r'http_address: .*\n', '', self.config(node).read_text())
+            self.config(node).write_text(f'{text}http_address: "127.0.0.1:{self.ports[node]}"\n')
+        if self.has_lost_node:
+            self.ports.pop()
+            self.nodes = self.nodes[:-1]
 
-    def public_key(self, key):
-        return re.findall(r'ed25519:[^"\s]+', self.output('key', str(key)))[0]
+    def unpack(self, folder):
+        subprocess.run(['tar', '-xf', self.fixture.archive, '-C', self.data, '--no-same-owner',
+                        '--strip-components=1', folder], check=True)
 
-    def call(self, node, method, **fields):
-        request = urllib.request.Request(f'{self.urls[node]}/v3/{method}',
-                                         json.dumps(fields).encode())
-        with urllib.request.urlopen(request, timeout=60) as answer:
-            return json.load(answer)
+    def move_ports(self, file):
+        ports = iter([self.base + node + above for node in self.nodes for above in (100, 0)])
+        file.write_text(re.sub(r'((?:peer|client)_address: "127\.0\.0\.1:)\d+',
+                               lambda match: f'{match[1]}{next(ports)}', file.read_text()))
 
-    def put_all(self, turn, keys=KEYS):
-        for key in range(keys):
-            self.call(0, 'kv/put', key=encoded(f'k{key:02}'), value=value_of(key, turn),
-                      lease=LEASE if key == KEYS - 1 else '0')
-
-    def read_all(self, node, revision=0):
-        return self.call(node, 'kv/range', key=encoded('k'), range_end=encoded('l'),
-                         revision=revision)['kvs']
-
-    def status(self, node):
-        return self.output('status', f'--addr=127.0.0.1:{self.base + node}')
+    def start_only(self, nodes):
+        for node in nodes:
+            self.start(node)
+        for node in nodes:
+            self.wait_for(node)
 
     def restart_all(self):
         for node in self.nodes:
             self.kill(node)
         self.start_all()
 
+    def has_latest_format(self, node):
+        return self.status(node).get('entry_format') == str(LATEST_FORMAT)
 
-class StoredEpoch(Stored):
-    """A bracha cluster in its second epoch, which began with the removal of its fifth node."""
+    def upgrade(self, *flags):
+        if self.fixture.entry_format:
+            self.operate('upgrade', *flags)
+            wait_until(lambda: all(map(self.has_latest_format, self.processes)),
+                       'all nodes have switched')
 
-    def __init__(self, program, release, unpacks=True):
-        super().__init__(program, release, 'bracha', unpacks)
-        if unpacks:
-            self.ports.pop()
-        self.nodes = range(NODES['bracha'] - unpacks)
+    def interrupt_upgrade(self):
+        """All nodes are killed as soon as one has switched."""
+        with subprocess.Popen([self.program, 'upgrade', f'--dir={self.data}'],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as upgrade:
+            try:
+                wait_until(lambda: self.has_latest_format(0), 'the format is switched')
+            finally:
+                upgrade.kill()
+        self.restart_all()
 
-    def put_all(self, turn, keys=KEYS):
-        for key in range(keys):
-            self.call(0, 'kv/put', key=encoded(f'k{key:02}'), value=value_of(key, turn))
+    def write(self, node, key, value):
+        self.call(node, 'kv/put', key=encoded(key), value=encoded(value))
+        self.recorded.keys[key] = {'value': value}
 
-    def values(self, node):
-        return [kv['value'] for kv in self.call(
-            node, 'kv/range', key=encoded('k'), range_end=encoded('l'), serializable=True)['kvs']]
+    def segments(self):
+        return set(self.data.glob('node-*/log-*'))
 
-    @staticmethod
-    def expected():
-        return [value_of(key, 1 if key < KEYS // 2 else 0) for key in range(KEYS)]
+    def write_until_snapshots(self):
+        """Only a new snapshot lets a node remove a new segment."""
+        old, new = self.segments(), set()
 
+        def have_snapshots():
+            for _ in range(4):
+                self.write(0, 'k00', 'new;' * 4000)
+            if self.fixture.entry_format:
+                self.recorded.earlier_revision = 0
+                self.call(0, 'kv/compaction', revision=self.read_all(0)['k00']['mod_revision'])
+            present = self.segments()
+            new.update(present - old)
+            return len({segment.parent for segment in new - present}) == len(self.nodes)
 
-def archive_files(cluster, archive):
-    for node in list(cluster.processes):
-        cluster.kill(node)
-    for file in sorted(cluster.data.glob('node-*/*')):
-        # The others have a key, ports of this run, or nothing of meaning.
-        if re.fullmatch(r'log-.*|log\.synced|members|epoch', file.name):
-            archive.add(file, f'{cluster.mode}/{file.relative_to(cluster.data)}')
-
-
-def store(release, program):
-    with tarfile.open(archive_of(release), 'w:xz') as archive:
-        with StoredEpoch(program, release, unpacks=False) as cluster:
-            cluster.put_all(0)
-            cluster.operate('members', 'remove', '5')
-            for node in range(4):
-                cluster.wait_for(node)
-            cluster.put_all(1, KEYS // 2)
-            wait_until(lambda: all(cluster.values(node) == cluster.expected() for node in range(4)),
-                       'all nodes have the keys')
-            archive_files(cluster, archive)
-        for mode in ('raft', 'ordered'):
-            with Stored(program, release, mode, unpacks=False) as cluster:
-                if mode == 'ordered':
-                    cluster.operate('grant', 'app', '--nodes=1,2,3,4', '--prefix=')
-                else:
-                    cluster.call(0, 'auth/role/add', name='readers')
-                    cluster.call(0, 'auth/user/add', name='app', options={'no_password': True})
-                    cluster.call(0, 'auth/user/grant', user='app', role='readers')
-                cluster.call(0, 'lease/grant', TTL=1_000_000_000, ID=LEASE)
-                for turn in range(12):
-                    cluster.put_all(turn)
-                    first = min(int(kv['mod_revision']) for kv in cluster.read_all(0))
-                    cluster.call(0, 'kv/compaction', revision=max(first - 1, 2))
-                for node in cluster.nodes:
-                    cluster.read_all(node)
-                archive_files(cluster, archive)
+        wait_until(have_snapshots, 'each node has taken a snapshot')
 
 
 class ReleasedDataTest(unittest.TestCase):
+    maxDiff = 4000
 
-    def expect_whole(self, cluster, rewritten=0):
-        """The first `rewritten` keys have been put again."""
-        for node in cluster.nodes:
-            now = cluster.read_all(node)
-            self.assertEqual([kv['value'] for kv in now],
-                             [value_of(key, 12 if key < rewritten else 11) for key in range(KEYS)])
-            self.assertEqual(now[-1]['lease'], LEASE)
-            earlier = cluster.read_all(node, int(now[-1]['mod_revision']) - KEYS)
-            self.assertEqual([kv['value'] for kv in earlier],
-                             [value_of(key, 10) for key in range(KEYS)])
-            if cluster.mode == 'ordered':
-                self.assertIn('grant_app', cluster.status(node))
-            else:
-                self.assertEqual(cluster.call(node, 'auth/user/get', name='app')['roles'],
-                                 ['readers'])
+    def expect_keys(self, found, expected):
+        self.assertEqual({key: {name: kv.get(name) for name in expected.get(key, ())}
+                          for key, kv in found.items()}, expected)
 
-    def check(self, release, mode):
-        cluster = self.enterContext(Stored('node/distdb', release, mode))
+    def expect_whole(self, cluster):
+        """At all nodes that are up."""
+        recorded = cluster.recorded
+        for node in cluster.processes:
+            if not cluster.fixture.entry_format:
+                with contextlib.suppress(SystemExit):  # The comparison says more.
+                    wait_until(lambda node=node: self.has_caught_up(cluster, node), 'it has all')
+            found = cluster.read_all(node)
+            for key in found.keys() & recorded.unacknowledged.keys():
+                recorded.keys[key] = {'value': recorded.unacknowledged.pop(key)}
+            self.expect_keys(found, recorded.keys)
+            recorded.keys = found  # No field may change from now on.
+            self.expect_other_data(cluster, node)
+
+    def has_caught_up(self, cluster, node):
+        found = cluster.read_all(node)
+        return all(found.get(key, {}).get('value') == kv['value']
+                   for key, kv in cluster.recorded.keys.items())
+
+    def expect_other_data(self, cluster, node):
+        recorded = cluster.recorded
+        if recorded.earlier_revision:
+            self.expect_keys(cluster.read_all(node, recorded.earlier_revision),
+                             recorded.earlier_keys)
+        for key, time in recorded.expiry_times.items():
+            # Where the wall clock is behind the fixture's log clock, a key keeps its remaining TTL.
+            ahead = int(cluster.status(node).get('expiries_ahead_ms', 0)) // 1000
+            self.assertAlmostEqual(int(cluster.redis(node, 'EXPIRETIME', key)) + ahead, int(time),
+                                   delta=PATIENCE)
+        for lease, ttl in recorded.lease_ttls.items():
+            found = cluster.call(node, 'lease/timetolive', ID=lease, keys=True)
+            self.assertEqual((found['grantedTTL'], found['keys']), (ttl, [
+                encoded(key) for key, kv in recorded.keys.items() if kv.get('lease') == lease]))
+        for user, roles in recorded.user_roles.items():
+            self.assertEqual(cluster.call(node, 'auth/user/get', name=user)['roles'], roles)
+        for grant in recorded.grants:
+            self.assertIn(f'grant_{grant}', cluster.status(node))
+
+    def expect_stored_format(self, cluster):
+        release, mode, entry_format, state = cluster.fixture
+        if not entry_format or state.startswith('switch_on'):  # That switch may yet commit.
+            return
+        if state.startswith('switch'):
+            entry_format = RELEASES[release][mode][-1]
+        self.assertEqual(cluster.status(0)['entry_format'], str(entry_format))
+
+    def expect_passwords(self, cluster):
+        """Comes last, since clients need a token afterwards."""
+        for user, password in cluster.recorded.passwords.items():
+            cluster.call(0, 'auth/enable')
+            self.assertIn('token', cluster.call(0, 'auth/authenticate', name=user,
+                                                password=password))
+
+    def all_up(self, cluster):
+        if cluster.fixture.state != 'idle':
+            logs = cluster.logs()
+            self.assertTrue(STATES[cluster.fixture.state](logs), logs)
+        cluster.start_all()
         self.expect_whole(cluster)
-        self.assertIn(f'entry_format: {cluster.entry_format}', cluster.status(0))
-
-        # All nodes are killed as soon as one has switched.
-        upgrade = subprocess.Popen([cluster.program, 'upgrade', f'--dir={cluster.data}'],
-                                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        with contextlib.ExitStack() as stack:
-            stack.callback(upgrade.wait)
-            stack.callback(upgrade.kill)
-            wait_until(lambda: 'entry_format: 4' in cluster.status(0), 'the format is switched')
-        cluster.restart_all()
+        self.expect_stored_format(cluster)
+        if cluster.has_lost_node:
+            self.assertEqual(cluster.status(0)['members_list'], '1')
+        cluster.upgrade()
+        cluster.write(0, 'upgraded', 'yes')
         self.expect_whole(cluster)
-        cluster.operate('upgrade')
+        self.expect_passwords(cluster)
 
-        # Enough for snapshots that have both the old values and stored ones.
-        for _ in range(20):
-            cluster.put_all(12, KEYS // 2)
-        cluster.restart_all()
-        self.expect_whole(cluster, KEYS // 2)
+    def one_down(self, cluster):
+        """The node with the longest log is down, so a quorum needs the one that lags."""
+        logs = cluster.logs()
+        down = max(cluster.nodes, key=lambda node: (
+            logs[node].switch_index, logs[node].last_index, len(logs[node].instances)))
+        up = [node for node in cluster.nodes if node != down]
+        cluster.start_only(up)
+        if cluster.mode != 'broadcast':  # There, a write may be on that node alone.
+            self.expect_whole(cluster)
+            cluster.upgrade('--yes')
+        cluster.write(up[0], 'upgraded', 'yes')
+        cluster.start_only([down])
+        self.expect_whole(cluster)
+        if cluster.fixture.entry_format:
+            self.assertTrue(cluster.has_latest_format(down))
+
+    def disk_lost(self, cluster):
+        """Right after the switch. Then all nodes start from snapshots of the latest format."""
+        cluster.start_all()
+        if cluster.fixture.entry_format:
+            cluster.interrupt_upgrade()
+        self.expect_whole(cluster)
+        cluster.upgrade()
         cluster.kill(1)
         cluster.lose_disk(1)
-        cluster.start(1)
-        cluster.wait_for(1)
-        self.expect_whole(cluster, KEYS // 2)
+        cluster.start_only([1])
+        self.expect_whole(cluster)
+        cluster.write_until_snapshots()
+        self.expect_whole(cluster)
+        cluster.restart_all()
+        self.expect_whole(cluster)
 
-    def test_mode_raft_with_users(self):
-        self.check('c7bae6b', 'raft')
 
-    def test_mode_ordered_with_a_grant(self):
-        self.check('c7bae6b', 'ordered')
+def add_tests(is_long):
+    cases = [] if is_long else [(fixture, ReleasedDataTest.all_up) for fixture in KILLED + IDLE]
+    cases += [(fixture, procedure)
+              for procedure in (ReleasedDataTest.one_down, ReleasedDataTest.disk_lost)
+              for fixture in KILLED + IDLE if is_long or fixture.name in SAMPLE]
+    shards = int(os.environ.get('TEST_TOTAL_SHARDS', 1))
+    if status := os.environ.get('TEST_SHARD_STATUS_FILE'):
+        Path(status).touch()
+    for fixture, procedure in cases[int(os.environ.get('TEST_SHARD_INDEX', 0))::shards]:
+        def test(self, fixture=fixture, procedure=procedure):
+            cluster = self.enterContext(Reopened(fixture))
+            try:
+                procedure(self, cluster)
+            except (Exception, SystemExit) as error:
+                for node in cluster.processes:
+                    error.add_note(cluster.last_words(node))
+                raise
 
-    def test_mode_raft_with_values_on_disk(self):
-        self.check('715b95d', 'raft')
-
-    def test_mode_ordered_with_values_on_disk(self):
-        self.check('715b95d', 'ordered')
-
-    def test_release_2027_1_in_mode_raft(self):
-        self.check('beb9458', 'raft')
-
-    def test_release_2027_1_in_mode_ordered(self):
-        self.check('beb9458', 'ordered')
-
-    def test_mode_bracha_after_a_membership_change(self):
-        cluster = self.enterContext(StoredEpoch('node/distdb', 'beb9458'))
-        cluster.kill(1)
-        cluster.lose_disk(1)
-        cluster.start(1)
-        cluster.wait_for(1)
-        for node in cluster.nodes:
-            self.assertEqual(cluster.values(node), cluster.expected())
-            self.assertIn('members_list: 1', cluster.status(node))
+        setattr(ReleasedDataTest, f'test_{fixture.name}_{procedure.__name__}', test)
 
 
 if __name__ == '__main__':
-    if sys.argv[1:2] == ['--store']:
-        store(*sys.argv[2:])
-    else:
-        unittest.main()
+    add_tests('--long' in sys.argv)
+    unittest.main(argv=[word for word in sys.argv if word != '--long'], warnings='ignore')
