@@ -100,10 +100,16 @@ std::string WhyCutOff(const Survey& survey, const ModeRow& mode, Time began,
 
 }  // namespace
 
-std::string CatchUp(DatabaseClient& client) {
+const ModeRow* ModeOfLocalReads(DatabaseClient& client) {
   const ModeRow* const mode =
       FindMode(ValueInStatus(client.Status().value_or(""), "mode"));
-  if (mode == nullptr || (mode->commands & kMayTransact) != 0) return "";
+  return mode != nullptr && (mode->commands & kMayTransact) == 0 ? mode
+                                                                 : nullptr;
+}
+
+std::string CatchUp(DatabaseClient& client) {
+  const ModeRow* const mode = ModeOfLocalReads(client);
+  if (mode == nullptr) return "";
   const Time began = EventLoop::ReadClock();
   NodeSet asked;
   std::vector<NodeLine> own_lines;

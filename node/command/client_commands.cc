@@ -26,6 +26,7 @@
 #include "core/command.h"
 #include "core/types.h"
 #include "node/api/token.h"
+#include "node/command/catch_up.h"
 #include "node/command/command_line.h"
 #include "node/command/database_client.h"
 #include "node/command/exit.h"
@@ -321,7 +322,9 @@ int RunList(const std::vector<std::string>& arguments) {
           entries = client.List(prefix, freshness);
         if (!entries.ok()) return entries.status();
         for (const KeyValue& entry : *entries) PrintEntry(entry, *form);
-        if (at_once.ok()) return kExitDone;
+        // Local reads promise no single state.
+        if (at_once.ok() || ModeOfLocalReads(client) != nullptr)
+          return kExitDone;
         return Fail(kExitFailed,
                     absl::StrCat("the list was read in pages, and may show a "
                                  "part of a write (",

@@ -192,6 +192,17 @@ TEST_F(ClusterTest, ListsMoreKeysThanAPageHolds) {
   EXPECT_EQ(all->back().key, "key12499");
 }
 
+TEST_F(ClusterTest, AListOfLocalReadsMayExceedOneReply) {
+  Start(BRACHA, 1);
+  constexpr int kKeys = 34;
+  for (int i = 0; i < kKeys; ++i)
+    Put(1, absl::StrCat("key", i), std::string(kValueBytesMax, 'v'));
+  const Finished list =
+      RunDistdb({"list", "--addr=" + ToString(cluster_->endpoint(1))});
+  EXPECT_EQ(list.exit, (ChildExit{0, 0})) << list.err;
+  EXPECT_EQ(std::ranges::count(list.out, '\n'), kKeys);
+}
+
 // A cluster of one, and what the commands say that a person gives it.
 class CommandsTest : public ClusterTest {
  protected:
