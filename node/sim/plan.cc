@@ -504,7 +504,7 @@ Plan DrawPlan(sim::Chooser& chooser, const sim::RunOptions& options) {
                   plan.endpoints == 0;
   if (draw.Below(kLoadOneIn) == 4 || options.overload) {
     DrawLoad(draw, plan);
-    if (draw.Below(3) == 2 || getenv("LIGHT")) {
+    if (draw.Below(3) == 2) {
       MakeLoadLight(draw, plan);
     } else {
       DrawLoadActions(chooser, draw, plan);
