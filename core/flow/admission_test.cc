@@ -203,20 +203,6 @@ TEST_F(AdmissionTest, ABurstAtAnIdleDistantClusterWaitsForNoRound) {
   }
 }
 
-TEST_F(AdmissionTest, ABurstAtAnIdleSlowClusterDoesNotTimeOut) {
-  time_per_byte_ =
-      3'500;  // Little more than half of what an idle node assumes.
-  clients_ = {{.sender = {.connection = 1}}};
-  for (const int delay_ms : {300, 900, 1'200, 1'500}) {
-    delay_ = delay_ms * kMillisecond;
-    Run(60 * kSecond);
-    for (int i = 0; i < 200; ++i) Send(0);
-    Run(30 * kSecond);
-    EXPECT_EQ(clients_[0].tally.served, 200) << delay_ms;
-    EXPECT_EQ(clients_[0].tally.late, 0) << delay_ms;
-  }
-}
-
 TEST_F(AdmissionTest, ABaselineNearTheTimeoutLeavesTimeForTheBytes) {
   time_per_byte_ = 100;
   clients_ = {{.per_second = 20}};

@@ -50,12 +50,10 @@ void CongestionWindow::SetCluster(const LatencyRange& range, int members) {
   allowed_ = std::max(target_, std::min(2 * latency + hops, most));
 }
 
-// A burst usually reaches all nodes at once, so they share the target. The rate is only assumed,
-// and a slower cluster should still commit the burst before the timeout.
+// A burst usually reaches all nodes at once, so they share the target.
 size_t CongestionWindow::IdleBytes() const {
-  const Duration spare = std::min(2 * baseline(), timeout_ / 3);
   const Duration time =
-      std::clamp(std::max(baseline(), spare), target_ / members_, allowed_);
+      std::clamp(2 * baseline(), target_ / members_, allowed_);
   return static_cast<size_t>(time / time_per_byte_);
 }
 
