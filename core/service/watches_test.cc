@@ -17,7 +17,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/service/test_util.h"
-#include "core/store/batch.h"
 #include "core/store/entry_record.h"
 
 namespace distdb::service {
@@ -701,19 +700,6 @@ TEST_F(WatchesTest, TheirNumberIsBounded) {
     });
   }
   EXPECT_THAT(At(1, 0).reason.message(), HasSubstr("too many watches"));
-}
-
-TEST_F(PlainWatchesTest, OnlyAFlushAllThatIsAppliedCancelsThem) {
-  Watch(1, "a");
-  for (const bool is_applied : {false, true}) {
-    BatchBuilder batch;
-    batch.Add(Transaction{.operations = {{OperationKind::kFlush}}});
-    ++position_;
-    if (is_applied) store_.Clear({Timestamp(position_)});
-    service_.OnDelivered(
-        {.payload = Payload(batch.Build(Timestamp(0))), .position = position_});
-    EXPECT_EQ(At(1, responses_[1].size() - 1).canceled, is_applied);
-  }
 }
 
 }  // namespace

@@ -260,6 +260,7 @@ TEST_F(RecoveryPartsTest, ATransferKeepsWhatIsProvenForASlowSnapshot) {
 }
 
 TEST_F(RecoveryPartsTest, AKeyInDoubtIsAskedAboutWithoutASkip) {
+  transfer_.HandlePeerUp(NodeId(1), effects_);
   transfer_.DoubtUntil("k", At(Timestamp(1), 1).version, store_);
   TickTransfer(3);
   ASSERT_FALSE(effects_.send.empty());
@@ -285,15 +286,26 @@ TEST_F(RecoveryPartsTest, OfFourNodesAllMustAnswerOnceOneKnowsOfALostWrite) {
   for (const Payload& payload : {Payload(), Said("v")}) {
     effects_.Clear();
     VoteRecovery votes = StartVotes(4);
-    EXPECT_TRUE(effects_.send.empty()) << "its HELLO has asked";
+    ASSERT_EQ(effects_.send.size(), 1u);
+    EXPECT_EQ(effects_.send[0].to, NodeSet::FirstN(4).Without(NodeId(0)));
+    effects_.Clear();
     down_.Insert(NodeId(3));
     Recollect(votes, 1, {.seq = Seq(1), .payload = payload});
     Recollect(votes, 2);
     votes.Begin(now_);
     TickVotes(votes, payload.has_value() ? 30 : 1);
     EXPECT_EQ(votes.Holds(), payload.has_value());
-    for (const Envelope& sent : effects_.send) EXPECT_EQ(sent.to, down_);
+    EXPECT_TRUE(effects_.send.empty()) << "the others have answered";
   }
+}
+
+TEST_F(RecoveryPartsTest, ANodeWithoutRecordsAsksFirstByItsHello) {
+  VoteRecovery votes(config_, /*proof=*/2, /*absent_max=*/1, /*spare_max=*/1);
+  votes.Start(ProcessNumber(1, /*has_nothing=*/true), /*has_written=*/false);
+  TickVotes(votes, 1);
+  EXPECT_TRUE(effects_.send.empty());
+  TickVotes(votes, 1);
+  EXPECT_EQ(effects_.send.size(), 1u);
 }
 
 TEST_F(RecoveryPartsTest, ANodeDoesNotProposeWhileTooManyAreDown) {
