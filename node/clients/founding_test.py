@@ -313,11 +313,32 @@ class FoundingTest(unittest.TestCase):
                 cluster.kill(1)
                 with socket.create_server((cluster.host(1), cluster.port)) as removed:
                     cluster.operate('get', 'k', '--stale')
-                    named = cluster.run('get', 'k', '--stale', f'--dir={cluster.data}',
-                                        f'--addr={cluster.host(1)}:{cluster.port}')
-                    self.assertIn('removed', named.stderr)
+                    for host in (cluster.host(1), cluster.host(1).replace('127', '0x7f', 1)):
+                        named = cluster.run('get', 'k', '--stale', f'--dir={cluster.data}',
+                                            f'--addr={host}:{cluster.port}')
+                        self.assertIn('removed', named.stderr)
+                    for words in (['members'], ['grant'], ['upgrade'], ['lead', '3']):
+                        cluster.run(*words, f'--dir={cluster.data}')
                     removed.setblocking(False)
                     self.assertRaises(BlockingIOError, removed.accept)
+
+    def test_a_command_that_waits_for_the_new_machine_leaves_the_replaced_one_alone(self):
+        for mode in ('bracha', 'broadcast'):
+            with self.subTest(mode), Machines(mode) as cluster:
+                cluster.found_and_write()
+                before = pathlib.Path(cluster.config(1)).read_text()
+                cluster.spawn(99, [cluster.program, 'members', 'replace', '1', '--yes',
+                                   f'--host={cluster.host(9)}', f'--dir={cluster.data}'])
+                wait_for('the new file', lambda cluster=cluster, before=before:
+                         pathlib.Path(cluster.config(1)).read_text() != before)
+                cluster.kill(1)
+                with (socket.create_server((cluster.host(1), cluster.port)) as replaced,
+                      socket.create_server((cluster.host(9), cluster.port)) as new):
+                    for _ in range(3):  # The command asks the new machine in each round.
+                        new.accept()[0].close()
+                    cluster.kill(99)
+                    replaced.setblocking(False)
+                    self.assertRaises(BlockingIOError, replaced.accept)
 
     def test_only_a_known_outcome_restores_trust_in_a_machine_whose_removal_was_asked(self):
         for mode in ('ordered', 'raft', 'bracha'):

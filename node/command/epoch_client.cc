@@ -104,6 +104,13 @@ void EpochClient::AddAddress(const std::string& address) {
     contacts_[address].address = *endpoint;
 }
 
+void EpochClient::ForgetAddress(const std::string& address) {
+  for (const auto& [id, member] : Listing().members) {
+    if (member.location.client_address == address) return;
+  }
+  contacts_.erase(address);
+}
+
 void EpochClient::FindMembers() {
   bool needs_discovery = false;
   for (const auto& [id, member] : Listing().members) {

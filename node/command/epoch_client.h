@@ -39,6 +39,8 @@ class EpochClient {
   membership::Listing Listing() const;
   // Polls this address too. It may be empty.
   void AddAddress(const std::string& address);
+  // Ends the polling of this address, unless a member has it.
+  void ForgetAddress(const std::string& address);
   // The reasons of members that run, but take no part, as of the last survey.
   std::map<uint32_t, std::string> Refusals() const;
 

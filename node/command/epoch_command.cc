@@ -143,6 +143,8 @@ absl::Status EpochCommand::Change(membership::ChangeRequest request) {
   using membership::Verb;
   request.is_sure = is_sure_;
   const uint32_t id = request.number;
+  const std::string former_address =
+      epochs_.Listing().members[id].location.client_address;
   // A killed or concurrent command may have its change completed first.
   while (request.verb == Verb::kRemove ? IsMember(id)
                                        : !HasKey(id, request.machine.key)) {
@@ -161,6 +163,7 @@ absl::Status EpochCommand::Change(membership::ChangeRequest request) {
           "interrupted; the members are unchanged, and writes have resumed");
     if (status = Announce(); !status.ok()) return status;
   }
+  epochs_.ForgetAddress(former_address);
   return absl::OkStatus();
 }
 

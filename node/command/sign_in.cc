@@ -2,12 +2,14 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <map>
+#include <ranges>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -97,29 +99,43 @@ std::string FileIn(const std::string& dir, const std::string& name) {
 // that are not endpoints.
 using AddressesByApplication = std::map<std::string, std::vector<std::string>>;
 
+// Whether `text` leads to the client port of this node, however its host is written.
+bool IsAddressOf(const NodeConfig& config, absl::string_view text) {
+  const absl::StatusOr<Endpoint> asked =
+      ParseEndpoint(absl::StripAsciiWhitespace(text));
+  const absl::StatusOr<Endpoint> own =
+      ParseEndpoint(FindMember(config, config.node_id()).client_address());
+  if (!asked.ok() || !own.ok() || asked->port != own->port) return false;
+  if (asked->host == own->host) return true;
+  const auto look_up = [](const Endpoint& at) {
+    return LookUpHost(at.host).value_or(std::vector<std::string>());
+  };
+  const std::vector<std::string> owns = look_up(*own);
+  return absl::c_any_of(look_up(*asked), [&](const std::string& address) {
+    return absl::c_linear_search(owns, address);
+  });
+}
+
 // A removed machine may be compromised, so it must get no password and no request, even by --addr.
 absl::Status CheckNoneRemoved(const std::string& dir,
                               const DirectoryNodes& nodes) {
-  std::map<std::string, uint32_t> removed;  // By client address.
-  const auto address_of = [](const NodeConfig& config) {
-    return FindMember(config, config.node_id()).client_address();
-  };
-  for (const NodeConfig& config : nodes.replaced)
-    removed[address_of(config)] = config.node_id();
-  for (const auto& [id, config] : nodes.removed)
-    removed[address_of(config)] = id;
-  for (const auto& [id, config] : nodes.current)
-    removed.erase(address_of(config));
+  std::vector<NodeConfig> former = nodes.replaced;
+  former.append_range(std::views::values(nodes.removed));
   for (const std::string& text : absl::GetFlag(FLAGS_addr)) {
-    const auto node =
-        removed.find(std::string(absl::StripAsciiWhitespace(text)));
-    if (node == removed.end()) continue;
-    if (nodes.leaving.contains(node->second)) {
+    const auto is_there = [&](const NodeConfig& config) {
+      return IsAddressOf(config, text);
+    };
+    const auto config = std::ranges::find_if(former, is_there);
+    if (config == former.end() ||
+        std::ranges::any_of(std::views::values(nodes.current), is_there))
+      continue;
+    const uint32_t id = config->node_id();
+    if (nodes.leaving.contains(id)) {
       return absl::InvalidArgumentError(
-          absl::StrCat("--addr: ", text, ": ", WhyLeaving(dir, node->second)));
+          absl::StrCat("--addr: ", text, ": ", WhyLeaving(dir, id)));
     }
     return absl::InvalidArgumentError(absl::StrCat(
-        "--addr: ", text, " was node ", node->second,
+        "--addr: ", text, " was node ", id,
         ", and has been removed or replaced; name a member, or omit --addr"));
   }
   return absl::OkStatus();

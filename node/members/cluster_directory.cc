@@ -151,6 +151,13 @@ absl::StatusOr<membership::KnownMembers> KnownMembersIn(const std::string& dir,
           : membership::KnownMembers{record->number, record->roster};
   if (!record->roster.empty() && IsCopyOfNodesFile(ConfirmedMembersIn(dir)))
     known.unproven_voters = 1;
+  // A voter that may have been removed still raises f, but is no witness.
+  for (const auto& [node, config] : configs) {
+    const auto listed = known.roster.find(node);
+    if (listed != known.roster.end() && IsLeaving(dir, config) &&
+        !std::exchange(listed->second.joins, true))
+      ++known.unproven_voters;
+  }
   for (const auto& [node, entry] : record->roster)
     known.machines.push_back(entry.machine);
   for (const auto& [owner, config] : configs) {

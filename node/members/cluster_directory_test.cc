@@ -62,6 +62,17 @@ TEST_F(ClusterDirectoryTest, ANewOneKnowsItsFoundersAndGetsNoRecord) {
   EXPECT_FALSE(std::filesystem::exists(ConfirmedMembersIn(dir_.path())));
 }
 
+TEST_F(ClusterDirectoryTest, AVoterWhoseRemovalWasAskedRaisesFButIsNoWitness) {
+  Init(7);
+  EXPECT_TRUE(BeginLeaving(dir_.path(), 1));
+  EXPECT_FALSE(BeginLeaving(dir_.path(), 1));
+  EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(7).Without(NodeId(0)));
+  EXPECT_EQ(Known().Needed(), 3);
+  EXPECT_FALSE(NodesIn(dir_.path())->current.contains(1));
+  EndLeaving(dir_.path(), 1);
+  EXPECT_EQ(Known().Witnesses(), NodeSet::FirstN(7));
+}
+
 TEST_F(ClusterDirectoryTest, WithoutARecordTheFilesOfAddedNodesCount) {
   Init(3);
   Add(4, /*is_observer=*/true);
