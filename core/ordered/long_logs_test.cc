@@ -162,6 +162,7 @@ void BeginAViewFarAhead(uint32_t format) {
     config.entry_format = format;
   });
   cluster.Run(kSecond);
+  const Index committed = EngineAt(cluster, 0).decided();
   Liar one(cluster, 1);
   Liar two(cluster, 2);
   const LongLog log(one, ContentsMax(Quorums(4)) + 1);
@@ -186,7 +187,7 @@ void BeginAViewFarAhead(uint32_t format) {
         << "it infers that from the window";
   } else {
     EXPECT_EQ(EngineAt(cluster, 0).accepted().index, 0u);
-    EXPECT_EQ(EngineAt(cluster, 0).decided(), 0u);
+    EXPECT_EQ(EngineAt(cluster, 0).decided(), committed);
   }
   for (Liar* const each : {&one, &two}) {
     each->Accept(0, 2, place, /*decided=*/place.index - 1, /*locked=*/0);
