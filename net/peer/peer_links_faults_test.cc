@@ -289,6 +289,7 @@ TEST_F(PeerLinksTest, AFullQueueDropsCountsAndRecovers) {
 
   // It reads again: what was queued arrives, and there is room for more.
   FrameReader reader;
+  std::string parts;
   uint64_t received = 0;
   ASSERT_TRUE(RunUntil([&] {
     char buffer[64 * 1024];
@@ -298,9 +299,13 @@ TEST_F(PeerLinksTest, AFullQueueDropsCountsAndRecovers) {
     reader.Append(absl::string_view(buffer, read->bytes));
     for (auto frame = reader.Next(); frame.ok() && frame->has_value();
          frame = reader.Next()) {
-      const absl::StatusOr<Frame> decoded = DecodeFrame(**frame);
+      absl::StatusOr<Frame> decoded = DecodeFrame(**frame);
       EXPECT_TRUE(decoded.ok()) << decoded.status();
-      if (const auto* batch = std::get_if<MessageBatch>(&*decoded)) {
+      if (const auto* part = std::get_if<Part>(&decoded.value())) {
+        parts += part->bytes;
+        if (part->last) decoded = DecodeFrame(std::exchange(parts, ""));
+      }
+      if (const auto* batch = std::get_if<MessageBatch>(&decoded.value())) {
         received += batch->messages.size();
       }
     }
