@@ -319,7 +319,9 @@ void Replica::Step(const Event& event, Effects& effects) {
   }
   writes_.Poll(effects);
   if (!apply_.HasBacklog()) PollExpiry(tick == nullptr || has_applied, effects);
-  next_deadline_ = effects.next_deadline = NextDeadline();
+  // Only a Tick takes that news.
+  next_deadline_ = effects.next_deadline =
+      time_.has_news() ? time_.now() : NextDeadline();
   if (reads_.bytes() > 0) effects.patient = 0;
 }
 

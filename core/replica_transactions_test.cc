@@ -293,6 +293,28 @@ TEST(ReplicaTransactionsTest, WritesWaitForTheTimeOnlyBehindTheirClientsTtl) {
   }
 }
 
+TEST(ReplicaTransactionsTest, AWaitingTtlGoesOnWhateverFollowsTheClockReport) {
+  const std::vector<Event> followers = {
+      Request{ClientId(2), RequestId(2), Get{.key = "other", .stale = true}},
+      Request{ClientId(2), RequestId(2),
+              Write{{{MutationKind::kPut, "other", "v"}}}},
+      RoundTrip{NodeId(1), kMillisecond}};
+  for (const Event& next : followers) {
+    Cluster cluster = MakeCluster();
+    cluster.Run();
+    for (const int node : {1, 2}) cluster.ShiftClock(node, node * kHour);
+    cluster.Run(2 * kSecond);
+    cluster.Step(0, Request{ClientId(1), RequestId(1),
+                            Transaction{{}, {SetFor("k", 30'000)}}});
+    cluster.Settle();
+    ASSERT_TRUE(cluster.replies(0).empty());
+    cluster.Step(0, PeerClock{NodeId(1), cluster.replica(0).clocks().Own()});
+    cluster.Step(0, next);
+    cluster.Settle();
+    EXPECT_NE(cluster.replica(0).store().Find("k"), nullptr) << next.index();
+  }
+}
+
 TEST(ReplicaTransactionsTest, ANodeThatStartsGoesOnWithTheTimeOfTheLog) {
   Cluster cluster = MakeCluster();
   cluster.Run();
