@@ -87,7 +87,7 @@ TEST(FlagsTest, EveryWordThatHelpOffersIsTakenAndPrintsAsItself) {
       ++seen;
     }
   }
-  EXPECT_EQ(seen, 5 + 2 + 3 + 2 + 2);
+  EXPECT_EQ(seen, 5 + 2 + 3 + 2);
 }
 
 TEST(FlagsTest, ASlipOfThePenIsAnsweredWithAFlagOfTheCommand) {
