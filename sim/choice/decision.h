@@ -272,7 +272,6 @@ enum class Decision : uint16_t {
   kWriteAfterLossTime = 350,
   // What a run with etcd clients is like.
   kEtcdWorkload = 381,
-  // Whether a change of the members switches the entry format.
   // Whether nodes are configured anew as they start again, and how.
   kConfigChanges = 351,
   kLaterConfig = 352,
