@@ -117,7 +117,9 @@ void LogFetcher::DropConflictingDrafts() {
   if (!has_draft_ && endorsed_.empty() && interrupted_.items.empty()) return;
   const Place committed = node_.log.chain().PlaceAt(node_.log.commit_index());
   interrupted_.SkipTo(committed.index);
-  if (interrupted_.fork != committed) interrupted_ = {};
+  if (interrupted_.fork.index < committed.index ||
+      !node_.log.Has(interrupted_.fork))
+    interrupted_ = {};
   std::erase_if(endorsed_, [&](const Draft& draft) {
     return draft.Contradicts(committed);
   });
@@ -205,9 +207,12 @@ bool LogFetcher::Resume() {
   interrupted_.SkipTo(draft_.fork.index);
   const Index end = std::min({interrupted_.last(), node_.KnownCommitIndex(),
                               fetch_.target.head.index - 1});
-  if (interrupted_.fork != draft_.fork || end <= node_.log.last_index() ||
+  if (interrupted_.fork.index < draft_.fork.index ||
+      !node_.log.Has(interrupted_.fork) || end <= node_.log.last_index() ||
       fetch_.target.head.index == 0)
     return false;
+  // It lies past the commit index if the source has compacted the first entries.
+  StartDraft(interrupted_.fork.index);
   fetch_.is_guessed = true;
   while (draft_.last() < end) {
     draft_.items.push_back(interrupted_.At(draft_.last() + 1));

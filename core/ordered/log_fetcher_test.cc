@@ -416,6 +416,25 @@ TEST_F(InterruptedFetchTest, IsNotResumedOnAnotherCommittedLog) {
   EXPECT_EQ(Fetch().after, 1u);
 }
 
+TEST_F(LogFetcherTest, AFetchThatSkippedCompactedEntriesIsResumed) {
+  for (const int peer : {1, 2}) node_.peers.NoteCommitIndex(NodeId(peer), 99);
+  AcceptEntries(1);
+  for (uint32_t last = 1; last <= 3; ++last) {
+    fetcher_.FetchCommitted({99, Digest()}, NodeId(1), effects_);
+    fetcher_.HandleEntry(
+        NodeId(1),
+        OrderOf(Opening(last + 1), last + 1, TakeSent<Ask>().back().number),
+        effects_);
+    if (last == 1) {
+      Pass(node_.CatchUpInterval());
+      fetcher_.Retry(effects_);
+    }
+    ASSERT_EQ(fetcher_.draft().last(), last + 1);
+    fetcher_.NoteViewEntered();
+    fetcher_.DropConflictingDrafts();
+  }
+}
+
 TEST_F(InterruptedFetchTest, IsNotResumedOnceTheLocalLogIsAsLong) {
   for (const uint32_t i : {1, 2}) log_.Append(Opening(i), /*record=*/0);
   EXPECT_EQ(Fetch().after, 0u);
