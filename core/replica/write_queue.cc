@@ -32,6 +32,9 @@ constexpr absl::string_view kTtlInDoubt =
     "jumped meanwhile; do not rely on it as a lock";
 // What a waiting write takes beside its bytes, if it has a batch to itself.
 constexpr size_t kWriteOverhead = kWaitingWriteBytes + kWaitingBatchBytes;
+// Each hop waits for the whole of a batch, so a single long one would leave the others idle. The
+// n-th batch in flight is closed at n times this size, which keeps the signatures few.
+constexpr size_t kFirstBatchBytes = 16 * 1024;
 
 // Whether the previous value is unknown for one of these mutations.
 bool IsGuessed(const Applied& applied, size_t begin, size_t end) {
@@ -212,8 +215,11 @@ BatchBuilder* WriteQueue::Admit(const Request& request, absl::Status validity,
       time_.now() + request.TimeoutOr(config_.request_timeout);
   order_.Add(deadline, open_.empty() && proposed_writes_ == 0);
   const size_t items = kind == Kind::kWrite ? mutations : 1;
+  const size_t bytes_max =
+      std::min(config_.payload_bytes_max,
+               kFirstBatchBytes * (proposed_.size() + open_.size()));
   if (open_.empty() ||
-      open_.back().builder.bytes() + with_account > config_.payload_bytes_max ||
+      open_.back().builder.bytes() + with_account > bytes_max ||
       open_.back().builder.count() + items > kBatchMutationsMax ||
       open_.back().range_compares + range_compares >
           Lowered(Knob::kBatchRangeCompares, kRangeComparesMax) ||

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <cstddef>
+#include <string>
+#include <vector>
+
 #include "absl/status/status.h"
 #include "core/apply/authorize.h"
 #include "core/replica/component_test_util.h"
@@ -27,6 +31,24 @@ TEST_F(WriteQueueTest, WritesOfOneIterationShareABatchAndAreAnsweredOnce) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(effects_.replies[0].status));
   EXPECT_EQ(effects_.replies[1].existed, 1u);
   EXPECT_EQ(writes_.bytes(), 0u);
+}
+
+TEST_F(WriteQueueTest, ABurstIsSplitIntoFewBatchesThatAreEachASmallPartOfIt) {
+  for (const size_t writes : {100, 1'000, 4'000}) {
+    effects_ = {};
+    for (size_t i = 0; i < writes; ++i) {
+      writes_.Add({},
+                  Write{{{MutationKind::kPut, "key", std::string(1'000, 'v')}}},
+                  effects_);
+    }
+    writes_.Flush(effects_);
+    EXPECT_LE(effects_.proposed.size(), 3 + writes / 100);
+    for (const auto& [instance, payload] : std::vector(effects_.proposed)) {
+      EXPECT_LT(payload.size(), writes * 1'000 / 5 * 3);
+      writes_.CompleteUnseen(instance.seq, effects_);
+    }
+    EXPECT_EQ(effects_.replies.size(), writes);
+  }
 }
 
 TEST_F(WriteQueueTest, ADeniedWriteFailsAloneInItsBatch) {
