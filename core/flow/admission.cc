@@ -73,8 +73,10 @@ Time Admission::ExpiryOf(const WaitingWrite& write) const {
   // one that was very late says little about the next.
   const Duration least = std::min(
       latency_ * 5 / 4, std::max(timeout * 3 / 4, window_.allowed_latency()));
-  return DeadlineOf(write) -
-         std::max(std::min(TimeToCommit(), timeout / 3), least);
+  // Under overload some writes are refused anyway, and the others should not miss narrowly.
+  const Duration ample =
+      KnowsCapacity() ? std::min(TimeToCommit(), timeout / 3) : 0;
+  return DeadlineOf(write) - std::max(least, ample);
 }
 
 Duration Admission::TimeToCommit() const {
@@ -90,10 +92,13 @@ bool Admission::IsAboutToBeAbandoned(const WaitingWrite& write) const {
          came < *abandoned_arrival_ + TimeToCommit();
 }
 
+// A single period may have been one of TCP's slow start, or of an election.
+bool Admission::KnowsCapacity() const {
+  return backlog_.has_value() && backlog_->rates[1] > 0;
+}
+
 bool Admission::WouldMissDeadline(const WaitingWrite& write) const {
-  // A single period may have been one of slow start, or of an election.
-  if (!write.has_deadline || !backlog_.has_value() || backlog_->rates[1] == 0)
-    return false;
+  if (!write.has_deadline || !KnowsCapacity()) return false;
   const double rate = std::max(backlog_->rates[0], backlog_->rates[1]);
   // A connection that has been refused offers too much. A long queue would only add latency.
   const Duration wait_max = ordinary_.queue.IsMarked(write.connection)
@@ -240,16 +245,17 @@ void Admission::EndRound(Time now) {
   latency_ = timed_->round.latency;
   window_.NoteRound(timed_->round, now);
   timed_.reset();
-  if (!backlog_.has_value()) backlog_ = Backlog{.period_start = now};
+  // While the window still grows, its rate says nothing about the capacity.
+  if (!backlog_.has_value() || window_.bytes() > backlog_->window_bytes / 4 * 5)
+    backlog_ = Backlog{.window_bytes = window_.bytes(), .period_start = now};
   const Duration period = now - backlog_->period_start;
-  // While the window still grows freely, its rate says nothing about the capacity.
-  if (period < kRatePeriod || latency_ < window_.allowed_latency() / 4 * 3)
-    return;
+  if (period < kRatePeriod) return;
   const double rate =
       static_cast<double>(backlog_->period_bytes) / static_cast<double>(period);
-  backlog_ = Backlog{.period_start = now, .rates = {rate, backlog_->rates[0]}};
-  if (rate > 0 && backlog_->rates[1] > 0)
-    overloaded_until_ = now + kOverloadShownFor;
+  backlog_ = Backlog{.window_bytes = backlog_->window_bytes,
+                     .period_start = now,
+                     .rates = {rate, backlog_->rates[0]}};
+  if (rate > 0 && KnowsCapacity()) overloaded_until_ = now + kOverloadShownFor;
 }
 
 void Admission::Serve(Lane& lane, Time now) {

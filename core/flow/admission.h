@@ -96,8 +96,9 @@ class Admission {
     bool is_answered = false;
     CongestionWindow::Round round;
   };
-  // The progress since the ordinary queue was last empty.
+  // The progress since the ordinary queue was last empty, and the window last grew much.
   struct Backlog {
+    size_t window_bytes = 0;  // At its start.
     Time period_start;
     size_t period_bytes = 0;
     std::array<double, 2> rates =
@@ -107,6 +108,7 @@ class Admission {
   bool HasRoom(const Lane& lane, size_t bytes) const;
   bool CanAdmit(const Lane& lane) const;
   bool HasMemory(const Lane& lane, const WaitingWrite& write) const;
+  bool KnowsCapacity() const;
   bool WouldMissDeadline(const WaitingWrite& write) const;
   Duration TimeoutOf(const WaitingWrite& write) const {
     return write.request.TimeoutOr(request_timeout_);

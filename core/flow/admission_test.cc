@@ -224,6 +224,27 @@ TEST_F(AdmissionTest, TheRateOfAWindowThatStillGrowsRefusesNothing) {
   EXPECT_EQ(clients_[0].tally.refused, 0);
 }
 
+// The links speed up as in TCP's slow start, so rounds are late although the rate still rises.
+TEST_F(AdmissionTest, ASuddenLoadIsServedWhileTheLinksSpeedUp) {
+  delay_ = 600 * kMillisecond;
+  for (const int per_second : {200, 300, 400}) {
+    for (const int percent : {60, 70, 80}) {
+      clients_ = {{}};
+      Run(30 * kSecond);
+      clients_[0].per_second = per_second;
+      int refused = 0;
+      for (time_per_byte_ = 1'500; time_per_byte_ > 10;
+           time_per_byte_ = time_per_byte_ * percent / 100) {
+        Run(kSecond / 2);
+        refused += clients_[0].tally.refused;
+      }
+      Run(5 * kSecond);
+      EXPECT_EQ(refused + clients_[0].tally.refused, 0)
+          << per_second << " " << percent;
+    }
+  }
+}
+
 TEST_F(AdmissionTest, ADistantNodeDoesNotCrowdOutANearOne) {
   detour_ = 400 * kMillisecond;
   clients_ = {{.per_second = 400}, {.node = 1, .per_second = 20}};
