@@ -15,6 +15,7 @@
 #include "node/etcd/methods.h"
 #include "node/etcd/parts.h"
 #include "node/etcd/reflection.h"
+#include "node/etcd/request_size.h"
 
 namespace distdb {
 namespace {
@@ -161,6 +162,10 @@ void EtcdGrpc::OnMessage(GrpcId id, std::string message) {
   if (call.method != nullptr) {
     const std::unique_ptr<EtcdMessage> request =
         NewMessage(call.method->request);
+    if (const absl::Status size =
+            CheckFieldCount(*request->GetDescriptor(), message);
+        !size.ok())
+      return api_.Finish(call.stream, size);
     if (!request->ParseFromString(message))
       return api_.Finish(call.stream, Malformed());
     return api_.OnRequest(call.stream, *request);
