@@ -19,6 +19,8 @@ namespace distdb {
 namespace {
 
 constexpr size_t kArgumentsReserved = 4;
+// The least that a key or a value takes in a write, beside its bytes.
+constexpr size_t kArgumentOverheadBytes = 4;
 
 absl::Status ProtocolError(absl::string_view what) {
   return absl::InvalidArgumentError(absl::StrCat("Protocol error: ", what));
@@ -200,6 +202,10 @@ void RequestParser::CheckSize(size_t length) {
   if (!refusal_.ok()) return;
   const size_t request_bytes_max =
       std::max(kRequestBytesMax, 2 * value_bytes_max_);
+  const size_t write_bytes_max =
+      std::max(value_bytes_max_, kValueBytesMax) + kValueBytesMax;
+  const size_t write_bytes =
+      request_bytes_ + (arguments_.size() + missing_) * kArgumentOverheadBytes;
   if (length > std::max(kBulkBytesMax, value_bytes_max_)) {
     refusal_ = absl::OutOfRangeError(
         absl::StrCat("an argument of ", length,
@@ -212,6 +218,12 @@ void RequestParser::CheckSize(size_t length) {
         absl::StrCat("a request of more than ", request_bytes_max,
                      " bytes is too large, and was not applied: split it into "
                      "smaller requests"));
+  } else if (write_bytes > write_bytes_max && is_one_write_ != nullptr &&
+             !arguments_.empty() && is_one_write_(arguments_.front())) {
+    refusal_ = absl::OutOfRangeError(
+        absl::StrCat("a write of more than ", write_bytes_max,
+                     " bytes is too large, and was not applied: split it into "
+                     "smaller writes"));
   }
   if (!refusal_.ok()) arguments_ = Arguments();
 }

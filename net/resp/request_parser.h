@@ -49,8 +49,12 @@ class RequestParser {
  public:
   using Arguments = std::vector<std::string>;
 
-  explicit RequestParser(size_t value_bytes_max = kValueBytesMax)
-      : value_bytes_max_(value_bytes_max) {}
+  // Whether all arguments of the command with this name go into one write.
+  using IsOneWrite = bool(absl::string_view name);
+
+  explicit RequestParser(size_t value_bytes_max = kValueBytesMax,
+                         IsOneWrite* is_one_write = nullptr)
+      : value_bytes_max_(value_bytes_max), is_one_write_(is_one_write) {}
 
   // Who sends the next request.
   void set_is_stranger(bool is_stranger) { is_stranger_ = is_stranger; }
@@ -81,6 +85,7 @@ class RequestParser {
   absl::StatusOr<std::optional<std::string>> TakeLine(absl::string_view what);
 
   size_t value_bytes_max_;
+  IsOneWrite* is_one_write_;
   bool is_stranger_ = false;
   ByteQueue buffer_;
   Arguments arguments_;

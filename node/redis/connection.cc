@@ -103,6 +103,13 @@ UserCheck Connection::UserCheckBefore(const CommandArguments& arguments) const {
                                     : NeedsOf(arguments).user_check;
 }
 
+TaskPtr Connection::Refuse(const std::string& error) {
+  TaskPtr refused = MakeError(error);
+  refused->set_protocol(client_.context.protocol);
+  return client_.multi.open() ? client_.multi.Add(std::move(refused), 0)
+                              : std::move(refused);
+}
+
 TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
   CommandContext& context = client_.context;
   if (context.clients != nullptr) {
@@ -131,12 +138,7 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
     denial = absl::StrCat("UNAVAILABLE ", client_.verified.status().message());
     if (RunsTransaction(arguments)) client_.multi.End();
   }
-  if (!denial.empty()) {
-    TaskPtr refused = MakeError(denial);
-    refused->set_protocol(context.protocol);
-    return client_.multi.open() ? client_.multi.Add(std::move(refused), 0)
-                                : std::move(refused);
-  }
+  if (!denial.empty()) return Refuse(denial);
   if (client_.OnlyListens() && !IsForSubscribers(arguments[0])) {
     return MakeError(absl::StrCat(
         "ERR Can't execute ", Quote(absl::AsciiStrToLower(arguments[0])),

@@ -29,6 +29,8 @@ class Connection {
   // The task that answers a request; at least one argument. Requests are
   // given in the order in which they came. `has_memory`: for Multi::Add.
   TaskPtr Understand(CommandArguments arguments, bool has_memory = true);
+  // The task that answers a request with this error. It also discards an open transaction.
+  TaskPtr Refuse(const std::string& error);
 
   // For CLIENT LIST: what is kept of requests, and of answers.
   void SetHeld(size_t request_bytes, size_t answer_bytes) {

@@ -12,6 +12,7 @@
 #include "core/command.h"
 #include "core/transaction.h"
 #include "gtest/gtest.h"
+#include "net/resp/request_parser.h"
 #include "node/redis/server.h"
 #include "node/redis/server_test_util.h"
 
@@ -131,6 +132,10 @@ TEST_F(TransactionTest, WhatCannotBeDoneIsRefusedAndNothingIsDone) {
       {"HELLO", "3"},
       {"CLIENT", "SETNAME", "me"},
       {"SELECT", "1"},
+      // The parser throws these away.
+      {"SET", "c", std::string(kBulkBytesMax + 1, 'x')},
+      {"MSET", "c", std::string(kValueBytesMax, 'x'), "d",
+       std::string(kValueBytesMax, 'x')},
   };
   for (const std::vector<std::string>& request : refused) {
     Connection c = Connect();

@@ -56,6 +56,26 @@ TEST_F(RespServerTest, AnAnswerThatIsTooLargeIsRefused) {
   EXPECT_EQ(Call(c, {"PING"}), "+PONG");
 }
 
+TEST_F(RespServerTest, AWriteOfTooManyKeysIsRefusedBeforeItBecomesACommand) {
+  StartServer();
+  Connection c = Connect();
+  for (const char* const name :
+       {"DEL", "unlink", "DISTDB.DELETE", "MSET", "MSETNX"}) {
+    for (const size_t key_bytes : {0, 7, 10'000}) {
+      std::vector<std::string> request = {name};
+      request.resize(1 + 2 * (kValueBytesMax / (key_bytes + 4) + 1),
+                     std::string(key_bytes, 'k'));
+      EXPECT_EQ(Call(c, request),
+                "-ERR a write of more than 2097152 bytes is too large, and was "
+                "not applied: split it into smaller writes")
+          << name << " " << key_bytes;
+    }
+  }
+  std::vector<std::string> read(300, std::string(10'000, 'k'));
+  read[0] = "EXISTS";
+  EXPECT_EQ(Call(c, read), ":0");
+}
+
 TEST_F(RespServerTest, MalformedRequestsAreAnsweredAndClosed) {
   StartServer();
   const std::pair<std::string, std::string> cases[] = {

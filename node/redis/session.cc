@@ -27,6 +27,7 @@
 #include "node/api/user_source.h"
 #include "node/redis/apply_pauser.h"
 #include "node/redis/commands/command_context.h"
+#include "node/redis/commands/commands.h"
 #include "node/redis/commands/request_note.h"
 #include "node/redis/commands/task.h"
 #include "node/redis/pipeline.h"
@@ -57,7 +58,7 @@ Session::Session(std::unique_ptr<Stream> stream, const CommandContext& context,
       loop_(loop),
       owner_(owner),
       memory_(memory),
-      parser_(context.value_bytes_max),
+      parser_(context.value_bytes_max, WritesAllArguments),
       pipeline_(context.slow_log, context.client, context.stats) {}
 
 Session::~Session() {
@@ -261,8 +262,9 @@ void Session::ParseRequests(size_t& bytes_max) {
         parser_.Next();
     if (absl::IsOutOfRange(arguments.status())) {
       ++commands_;
-      pipeline_.Add(
-          MakeError(absl::StrCat("ERR ", arguments.status().message())), 0);
+      pipeline_.Add(connection_.Refuse(
+                        absl::StrCat("ERR ", arguments.status().message())),
+                    0);
     } else if (!arguments.ok()) {
       ++protocol_errors_;
       EndWith(arguments.status().message());
@@ -364,7 +366,7 @@ void Session::EndWith(absl::string_view error) {
   discarding_ = true;
   memory_->discarded.Add(std::exchange(backlog_, Backlog()));
   held_.clear();
-  parser_ = RequestParser(context_.value_bytes_max);
+  parser_ = RequestParser();
 }
 
 void Session::TakeAnswers() {

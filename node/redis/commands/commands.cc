@@ -196,6 +196,12 @@ const CommandEntry* FindCommand(absl::string_view name) {
   return found == by_name.end() ? nullptr : found->second;
 }
 
+bool WritesAllArguments(absl::string_view name) {
+  const CommandEntry* const entry = FindCommand(absl::AsciiStrToLower(name));
+  return entry != nullptr && entry->keys.last < 0 &&
+         absl::StrContains(entry->flags, "write");
+}
+
 CommandNeeds NeedsOf(const CommandArguments& arguments) {
   const CommandEntry* const entry =
       FindCommand(absl::AsciiStrToLower(arguments[0]));

@@ -102,6 +102,8 @@ std::vector<absl::string_view> KeysOf(const CommandEntry& command,
 absl::Span<const CommandEntry> Commands();
 // Null where there is none. `name` in lower case.
 const CommandEntry* FindCommand(absl::string_view name);
+// See RequestParser::IsOneWrite.
+bool WritesAllArguments(absl::string_view name);
 // Takes any request.
 CommandNeeds NeedsOf(const CommandArguments& arguments);
 
