@@ -28,7 +28,7 @@ WITHOUT_SCENARIO = {
 # No scenario plants the wrong rules of these modules.
 MODULES_WITHOUT_SCENARIO = {'Amnesia', 'EpochBallots', 'EpochLogs', 'Epochs',
                             'Ordered', 'OrderedDisks', 'OrderedExpiry', 'OrderedGrants',
-                            'OrderedMembers', 'OrderedSnapshots', 'OrderedTicks', 'OrderedTimes',
+                            'OrderedMembers', 'OrderedSnapshots', 'OrderedTicks',
                             'OrderedWindow', 'Raft', 'RaftMembers', 'RaftSessions', 'Transfer'}
 
 

@@ -57,16 +57,11 @@ const Reasons kOnlyInTheSpecification = {
     {"AppliedOnlyGrows", "a part of SameState, as a property of steps"},
     {"CanCatchUp", "a part of Totality: others keep what a node lacks"},
     {"CatchUpByAsking", "the same, where snapshots are of other places"},
-    {"NotFarAhead", "a part of LogTime"},
-    {"NeverGoesBack", "a part of LogTime"},
-    {"EndsOrIsGivenUp", "a part of LogTime"},
     {"NoRollback", "a part of NoLoss, as a property of steps"},
     {"StaysSealed", "a lemma behind NoLoss"},
     {"Recoverable", "a lemma behind ChangesEnd"},
     {"Settles", "a part of ChangesEnd"},
     {"Termination", "a part of ChangesEnd"},
-    {"KeyLasts", "does not hold: it shows a limit of mode ordered"},
-    {"OneJumpInAPause", "does not hold: it shows a limit of mode ordered"},
 };
 
 const Reasons kOnlyInTheCode = {
@@ -80,7 +75,7 @@ const Reasons kOnlyInTheCode = {
     {"EtcdLeases", "the specification has no clients"},
     {"EtcdPermissions", "the specification has no clients"},
     {"EtcdProgress", "the specification has no clients"},
-    {"NoEarlyExpiry", "there wrong_ordered_times_backdated shows the limit"},
+    {"NoEarlyExpiry", "there it is NotEarly"},
     {"FetchBound", "the specification has no fetches"},
     {"InitialLogBound", "the specification has no window"},
     {"FreshReads", "there it is ReadsAreFresh"},
