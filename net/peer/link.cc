@@ -43,12 +43,6 @@ constexpr Duration kMoment = 20 * kMillisecond;
 // Payloads that wait for others to arrive are looked after so often.
 constexpr Duration kWriteInterval = kMillisecond;
 
-// An earlier release relays a frame of the largest size, although it grows on the way.
-// Closing the link for that would let any peer cut two correct nodes apart.
-size_t ReadLimit(const LinkOptions& options) {
-  return options.frame_bytes_max + kRelayOverheadMax;
-}
-
 bool FitsFrame(const AddressRecords& records) {
   const auto fits = [](const std::string& record) {
     return !record.empty() && record.size() <= kAddressRecordBytesMax;
@@ -339,7 +333,7 @@ std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
 }
 
 std::optional<Link::Failure> Link::HandlePart(Part part) {
-  if (parts_.size() + part.bytes.size() > ReadLimit(options_)) {
+  if (parts_.size() + part.bytes.size() > options_.frame_bytes_max) {
     return Malformed("a fragmented frame exceeds the size limit");
   }
   parts_ += part.bytes;
@@ -371,7 +365,7 @@ std::optional<Link::Failure> Link::HandleHandshake(const Handshake& theirs) {
     reader_.set_frame_bytes_max(kRecordsFrameBytesMax);
     return std::nullopt;
   }
-  reader_.set_frame_bytes_max(ReadLimit(options_));
+  reader_.set_frame_bytes_max(options_.frame_bytes_max);
   // How far away the other side is, is worth knowing from the start.
   AskForLife();
   return std::nullopt;

@@ -364,27 +364,6 @@ TEST_F(PeerLinksTest, ARelayPassesOnNoFrameThatMayGrowBeyondTheLimit) {
   EXPECT_LT(stats.bytes_out + stats.queued_bytes, kUsualFrameBytesMax);
 }
 
-TEST_F(PeerLinksTest, AFrameThatGrewAtARelayOfAnEarlierReleaseClosesNoLink) {
-  MakeNodes(2);
-  Start(0);
-  const UniqueFd relay = Connect(0);
-  Write(relay, HandshakeOf(1, 2));
-  // The sender has left out each field that it could, and the relay adds them.
-  const Relayed grown{.node = NodeId(kNodesMax - 1),
-                      .link = UINT64_MAX,
-                      .arrived = true,
-                      .messages = std::string(kUsualFrameBytesMax, 'x')};
-  WriteFrame(relay, grown);
-  const std::string whole = EncodeFrame(grown);
-  WriteFrame(relay, Part{.bytes = whole.substr(0, 1'000)});
-  WriteFrame(relay, Part{.bytes = whole.substr(1'000), .last = true});
-  WriteFrame(relay, MessageBatch{{Vote(1)}});
-  const TestObserver& observer = nodes_[0].observer;
-  ASSERT_TRUE(RunUntil(
-      [&] { return !observer.messages.empty() || !observer.reports.empty(); }));
-  EXPECT_EQ(observer.up, NodeSet::Of(NodeId(1)));
-}
-
 TEST_F(PeerLinksTest, NothingIsSentThatWouldMakeThePeerCloseTheLink) {
   StartAll(2);
   PeerLinks& links = *nodes_[0].links;

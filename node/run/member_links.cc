@@ -237,11 +237,7 @@ bool MemberLinks::HandleRecords(NodeId from,
                                 const std::vector<std::string>& records) {
   if (epochs_ != nullptr && epochs_->HandleRecords(records)) return true;
   const auto announcement = ReadAnnouncement(records);
-  // An earlier release forwards an address record with its unknown fields, which a
-  // Byzantine node can make read as an announcement.
-  if (!announcement.has_value() || ReadRecord(records.front()).ok()) {
-    return false;
-  }
+  if (!announcement.has_value()) return false;
   if (may_change_) {
     tracker_->HandleAnnouncement(from, *announcement, loop_.now());
   }
