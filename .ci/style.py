@@ -60,6 +60,13 @@ READERS = {
                              'node/salvage/sparse_log'),
 }
 
+# The conditions on old entry formats in mode ordered, and the only files that may use them.
+LEGACY = 'core/ordered/legacy.h'
+LEGACY_USERS = tuple(f'core/ordered/{name}.cc' for name in (
+    'checkpoints', 'configuration', 'entry_validator', 'log_fetcher', 'log_selector', 'node_state',
+    'normal_case', 'proposer', 'readmission', 'recovery', 'view_changer'))
+OLD_FORMAT = re.compile(r'\bkEntryFormat\d+\b|\bformat(\(\)|_) *([<>]|[=!]=)')
+
 # The size to stay under, and the one at which the test fails.
 SIZE_WANTED = {'header': 200, 'source': 400, 'function': 70}
 SIZE_LIMIT = {'header': 400, 'source': 800, 'function': 140}
@@ -188,6 +195,19 @@ def protocols_keep_to_themselves(file):
             yield number, f'{header} is its protocol\'s own: see READERS in .ci/style.py'
 
 
+def old_formats_stay_behind_one_header(file):
+    if not file.is_cc or is_test(file.path) or file.path.endswith((LEGACY, '/test_util.h')):
+        return
+    lines = [number for number, header in file.includes() if header == LEGACY]
+    if lines and file.path not in LEGACY_USERS:
+        yield lines[0], f'only the LEGACY_USERS of .ci/style.py may include {LEGACY}'
+    elif not lines and file.path in LEGACY_USERS:
+        yield 1, 'remove this file from LEGACY_USERS in .ci/style.py'
+    if file.path.startswith('core/ordered/'):
+        for match in OLD_FORMAT.finditer(file.code):
+            yield line_of(file.code, match.start()), f'name this condition in {LEGACY}'
+
+
 def front_ends_use_the_read_gate(file):
     if not file.path.startswith(FRONT_ENDS) or not file.is_cc or is_test(file.path):
         return
@@ -261,8 +281,8 @@ def sizes(file):
 
 
 RULES = (core_is_pure, core_iterates_in_order, layers, wings, protocols_keep_to_themselves,
-         no_public_visibility, front_ends_use_the_read_gate, header_guard, in_a_target,
-         unlinted_files_exist, words, layout, sizes)
+         old_formats_stay_behind_one_header, no_public_visibility, front_ends_use_the_read_gate,
+         header_guard, in_a_target, unlinted_files_exist, words, layout, sizes)
 
 # --- Sizes ---
 

@@ -110,6 +110,16 @@ class Layers(unittest.TestCase):
             self.assertEqual(broken(rule, 'node/run/a.cc', text), [], text)
         self.assertEqual(broken(rule, 'core/service/a.h', 'const ReplicaStatus& s;\n'), [])
 
+    def test_old_formats(self):
+        rule = style.old_formats_stay_behind_one_header
+        include = '#include "core/ordered/legacy.h"\n'
+        self.assertEqual(broken(rule, 'core/ordered/proposer.cc', include), [])
+        self.assertEqual(broken(rule, 'core/ordered/proposer.cc', '\n'), [1])
+        self.assertEqual(broken(rule, 'core/ordered/engine.cc', include), [1])
+        for text in ('if (format >= kEntryFormat3) {\n', 'if (configuration.format() < 3) {\n'):
+            self.assertEqual(broken(rule, 'core/ordered/engine.cc', text), [1], text)
+            self.assertEqual(broken(rule, 'core/apply/a.cc', text), [], text)
+
     def test_visibility(self):
         text = 'visibility = ["//visibility:public"],\n'
         self.assertEqual(broken(style.no_public_visibility, 'core/BUILD.bazel', text), [1])

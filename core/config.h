@@ -119,7 +119,7 @@ struct Config {
   RareEvents* rare_events = nullptr;
 
   // Of the first entry of the log. The same at all members, for ever. 0: the mode's
-  // default. Read it through FirstEntryFormat.
+  // latest. Read it through FirstEntryFormat.
   uint32_t entry_format = 0;
   OrderedLimits ordered;
   // In protocol 2 of mode ordered, the signatures of writes cover it.
@@ -137,17 +137,15 @@ struct Config {
   Seq start;
 };
 
+// The entry format with which `distdb init` creates a cluster.
 constexpr uint32_t LatestEntryFormat(Mode mode) {
-  return mode == Mode::kOrdered || mode == Mode::kRaft ? kEntryFormat4
+  return mode == Mode::kOrdered || mode == Mode::kRaft ? kLatestEntryFormat
                                                        : kEntryFormat2;
 }
 
-// By default, that of a cluster which `distdb init` creates.
 inline uint32_t FirstEntryFormat(const Config& config) {
-  if (config.entry_format != 0) return config.entry_format;
-  return config.mode == Mode::kOrdered || config.mode == Mode::kRaft
-             ? kLatestEntryFormat
-             : kFirstEntryFormat;
+  return config.entry_format != 0 ? config.entry_format
+                                  : LatestEntryFormat(config.mode);
 }
 
 inline NodeSet MembersOf(const Config& config) {

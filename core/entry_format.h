@@ -4,6 +4,8 @@
 // reconfiguration (Members::formats), which holds for all entries behind it. Before
 // that, a replica applies an entry of a later format as earlier releases do. So not
 // even a Byzantine member can make the replicas of a mixed cluster diverge.
+//
+// Only the latest format is written. Until it has switched to that, a cluster is read-only.
 
 #ifndef DISTDB_CORE_ENTRY_FORMAT_H_
 #define DISTDB_CORE_ENTRY_FORMAT_H_

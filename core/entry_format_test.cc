@@ -12,19 +12,33 @@
 namespace distdb {
 namespace {
 
+// Only the latest format is written. So the test writes in that one, and then restarts all nodes
+// with an earlier format whose log looks the same.
 class EntryFormatTest : public ::testing::TestWithParam<Mode> {
  protected:
   EntryFormatTest() {
     nodes_.Stop(4);
     nodes_.Stop(5);
+    RestartAll(kLatestEntryFormat);
+  }
+  void RestartAll(uint32_t format) {
+    for (int node = 0; node < 4; ++node) cluster_.Crash(node);
+    for (int node = 0; node < 4; ++node) {
+      cluster_.config(node).entry_format = format;
+      cluster_.config(node).snapshot_log_bytes = 3'000;
+      cluster_.Restart(node);
+    }
     cluster_.Run(5 * kSecond);
   }
-  // An entry of format 2, whatever the cluster's format is.
-  void PutRestricted(const std::string& key) {
-    const Transaction write{.operations = {etcd::AsOperation(
-                                etcd::Restricted{.is = etcd::Put{key, "v"}})}};
-    cluster_.Step(0, Request{ClientId(1), RequestId(1), write});
-    cluster_.Run(3 * kSecond);
+  void RestartInOldFormat() {
+    RestartAll(GetParam() == Mode::kRaft ? kFirstEntryFormat : kEntryFormat3);
+  }
+  absl::Status Do(const Operation& operation) {
+    return cluster_.Call(0, Transaction{.operations = {operation}}, kSecond)
+        .status;
+  }
+  absl::Status PutRestricted(const std::string& key) {
+    return Do(etcd::AsOperation(etcd::Restricted{.is = etcd::Put{key, "v"}}));
   }
   void ExpectOnlyTheLateWrite(int node) {
     SCOPED_TRACE(node);
@@ -34,20 +48,60 @@ class EntryFormatTest : public ::testing::TestWithParam<Mode> {
     EXPECT_TRUE(replica.store().Find("late") != nullptr);
   }
 
-  testing::ChangingCluster nodes_{GetParam(), 4, kFirstEntryFormat};
+  testing::ChangingCluster nodes_{GetParam(), 4};
   testing::Cluster& cluster_ = nodes_.cluster();
 };
 INSTANTIATE_TEST_SUITE_P(Modes, EntryFormatTest,
                          ::testing::Values(Mode::kRaft, Mode::kOrdered));
 
-TEST_P(EntryFormatTest, EntriesKeepTheirMeaningInReplaysAndStateTransfers) {
-  cluster_.Crash(3);
-  cluster_.Run(5 * kSecond);
-  PutRestricted("early");
-  EXPECT_EQ(cluster_.replica(0).store().history(), nullptr);
+TEST_P(EntryFormatTest, AnOldClusterServesReadsAndRefusesWritesUntilTheSwitch) {
+  ASSERT_TRUE(nodes_.CanWrite(0, "old"));
+  RestartInOldFormat();
+  for (int node = 0; node < 4; ++node) {
+    EXPECT_TRUE(cluster_.Call(node, Get{.key = "old"}).status.ok());
+    EXPECT_EQ(cluster_.Get(node, "old"), "v");
+    EXPECT_EQ(cluster_.Call(node, Write{{{.key = "new"}}}).status,
+              ReadOnlyUntilUpgrade());
+  }
   nodes_.Upgrade(nodes_.Leader());
   cluster_.Run(3 * kSecond);
-  PutRestricted("late");
+  for (int node = 0; node < 4; ++node) EXPECT_TRUE(nodes_.CanWrite(node));
+}
+
+TEST_P(EntryFormatTest, NothingExpiresUntilTheSwitchAndLeasesThenGetGrace) {
+  ASSERT_TRUE(Do(etcd::AsOperation(etcd::LeaseGrant{1, 10})).ok());
+  ASSERT_TRUE(Do(etcd::AsOperation(etcd::Put{"leased", "v", 1})).ok());
+  ASSERT_TRUE(Do({.kind = OperationKind::kSet,
+                  .key = "timed",
+                  .value = "v",
+                  .expiry = {Expiry::Kind::kIn, 10'000}})
+                  .ok());
+  RestartInOldFormat();
+  cluster_.Run(120 * kSecond);
+  EXPECT_EQ(cluster_.Get(0, "timed"), "v");
+  EXPECT_EQ(cluster_.Get(0, "leased"), "v");
+  nodes_.Upgrade(nodes_.Leader());
+  cluster_.Run(4 * kSecond);
+  EXPECT_EQ(cluster_.Get(0, "timed"), "(nil)");
+  EXPECT_EQ(cluster_.Get(0, "leased"), "v");
+  cluster_.Run(15 * kSecond);
+  EXPECT_EQ(cluster_.Get(0, "leased"), "(nil)");
+}
+
+// ordered/legacy_test.cc has that of protocol 1.
+using RaftEntryFormatTest = EntryFormatTest;
+INSTANTIATE_TEST_SUITE_P(Modes, RaftEntryFormatTest,
+                         ::testing::Values(Mode::kRaft));
+
+TEST_P(RaftEntryFormatTest, EntriesKeepTheirMeaningInReplaysAndStateTransfers) {
+  ASSERT_TRUE(PutRestricted("early").ok());
+  RestartInOldFormat();
+  EXPECT_EQ(cluster_.replica(0).store().history(), nullptr);
+  cluster_.Crash(3);
+  cluster_.Run(5 * kSecond);
+  nodes_.Upgrade(nodes_.Leader());
+  cluster_.Run(3 * kSecond);
+  ASSERT_TRUE(PutRestricted("late").ok());
   cluster_.Restart(3);
   cluster_.Run(10 * kSecond);
   // From the log at first, and later from snapshots.

@@ -326,17 +326,13 @@ void Replica::Step(const Event& event, Effects& effects) {
 }
 
 void Replica::PollExpiry(bool may_be_stale, Effects& effects) {
-  if (HasProtocol2()) {
+  if (ExpiresByVotes()) {
     // An operator sees the usage of a new grant before its first write.
     if (grants() != nullptr)
       store_.CountUsage(replicator_->AppliedMembers()->number, *grants());
     return expiry_voter_.Poll(mode_.Liars(Voters().size()), effects);
   }
   if (MayTransact()) expiry_.NoteLeadership();
-  if (MayTransact() && mode_.survives_liars) {
-    // A Byzantine leader may refuse to let anything expire.
-    replicator_->NoteFirstExpiry(expiry_.FirstExpiry());
-  }
   if (may_be_stale) expiry_.Reschedule();
 }
 
@@ -489,7 +485,7 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
                                     : tick.now >= expiry_.deadline();
   TellTime(tick, effects);
   const bool has_time_news = time_.TakeNews();
-  if (has_time_news && !HasProtocol2() && !apply_.HasBacklog())
+  if (has_time_news && !ExpiresByVotes() && !apply_.HasBacklog())
     PollExpiry(/*may_be_stale=*/true, effects);
   if (has_time_news && !MayTransact() && !HasNews(effects))
     reads_.ServeReady(effects);
@@ -497,7 +493,7 @@ void Replica::HandleTick(const Tick& tick, Effects& effects) {
   recovery_->ForgetDeleted(effects);
   values_.Tick(effects);
   writes_.Flush(effects);
-  if (is_due && !HasProtocol2() && !apply_.HasBacklog())
+  if (is_due && !ExpiresByVotes() && !apply_.HasBacklog())
     expiry_.Expire(effects);
   if (tick.ends_turn) apply_.ResumeDelivery(effects);
   if (time_.now() >= std::min(writes_.timeout_at(), reads_.timeout_at())) {
@@ -612,7 +608,7 @@ size_t Replica::SnapshotBytesMax() const {
 Time Replica::NextDeadline() const {
   if (writes_.is_flush_due()) return time_.now();
   const Time expiry =
-      HasProtocol2() ? expiry_voter_.deadline() : expiry_.deadline();
+      ExpiresByVotes() ? expiry_voter_.deadline() : expiry_.deadline();
   const Time requests = Earliest(reads_.NextDeadline(), writes_.NextDeadline(),
                                  ttl_gate_.deadline());
   return Earliest(replicator_->NextDeadline(), requests,
@@ -627,17 +623,10 @@ void Replica::KeepTime() {
     time_.FollowClocks();
     return expiry_.NoteWallTime();
   }
-  if (!mode_.survives_liars) return replicator_->NoteTime(time_.FollowLog());
+  if (!ExpiresByVotes()) return replicator_->NoteTime(time_.FollowLog());
   const NodeSet voters = Voters();
-  const int faults = mode_.Liars(voters.size());
-  if (HasProtocol2()) {
-    return replicator_->NoteTime(
-        time_.FollowVoters(voters, faults, voters.Contains(config_.self)));
-  }
-  replicator_->NoteClocks(time_.clocks().LatestBut(faults));
-  // The own clock counts among the clocks, also while this node does not vote.
-  replicator_->NoteTime(
-      time_.FollowProtocol1(mode_.Liars(voters.With(config_.self).size())));
+  replicator_->NoteTime(time_.FollowVoters(voters, mode_.Liars(voters.size()),
+                                           voters.Contains(config_.self)));
 }
 
 absl::Status Replica::CheckKnowsTime() const {

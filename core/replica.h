@@ -140,9 +140,11 @@ class Replica {
   absl::Status CheckKnowsTime() const;
   // The clock behind LogTime, for PeerClock::log_time.
   WallTime LogClock() const { return time_.log_clock(); }
-  // Whether the cluster is of mode ordered, and has switched to protocol 2.
-  bool HasProtocol2() const {
-    return Protocol2Configuration(config_, *replicator_) != nullptr;
+  // Whether f + 1 voters decide what expires (replica/expiry_voter.h), and not a leader.
+  bool ExpiresByVotes() const { return config_.mode == Mode::kOrdered; }
+  // See replica/protocol.h.
+  bool AwaitsUpgrade() const {
+    return distdb::AwaitsUpgrade(config_, *replicator_);
   }
   // Null unless the cluster is under grants.
   const Grants* grants() const;

@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/entry_format.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 
@@ -334,16 +333,11 @@ TEST(ReplicaTest, AWriteInWhosePlaceAnotherOneStandsIsNotAnsweredOk) {
 
 // Every message arrives twice, so an exchange without end would grow while time stands still.
 TEST(ReplicaTest, NoReplyCallsForAnotherWithoutEnd) {
-  const std::pair<Mode, uint32_t> protocols[] = {
-      {Mode::kBracha, kFirstEntryFormat},
-      {Mode::kBroadcast, kFirstEntryFormat},
-      {Mode::kRaft, kLatestEntryFormat},
-      {Mode::kOrdered, kFirstEntryFormat},
-      {Mode::kOrdered, kLatestEntryFormat}};
-  for (const auto& protocol : protocols) {
-    SCOPED_TRACE(&protocol - protocols);
+  for (const Mode mode :
+       {Mode::kBracha, Mode::kBroadcast, Mode::kRaft, Mode::kOrdered}) {
+    SCOPED_TRACE(static_cast<int>(mode));
     Cluster cluster(4, [&](Config& config) {
-      std::tie(config.mode, config.entry_format) = protocol;
+      config.mode = mode;
       config.snapshot_log_bytes = 3'000;
     });
     constexpr int kAtOnceMax = 20'000;

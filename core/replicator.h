@@ -140,14 +140,8 @@ class Replicator : public Streams {
   // (store/batch.h) that this node gives its place from now on. Said on each
   // Tick, before HandleTick.
   virtual void NoteTime(WallTime) {}
-  // In such modes that also survive liars: a correct clock shows this much, or more. Said
-  // before NoteTime.
-  virtual void NoteClocks(WallTime /*latest*/) {}
-  // There, too, after each step: when the first key or lease ends, by the time of the log in
-  // milliseconds; kNoExpiry: none does.
-  virtual void NoteFirstExpiry(int64_t /*at*/) {}
 
-  // In protocol 2 of mode ordered, voters decide expiry by ticks (replica/expiry_voter.h).
+  // In mode ordered, voters decide expiry by ticks (replica/expiry_voter.h).
   // Starts a barrier in place of any earlier one. It is passed once the writes that this
   // node holds for others now are applied, or cannot be.
   virtual void BeginBarrier() {}

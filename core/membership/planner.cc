@@ -172,10 +172,7 @@ absl::StatusOr<ChangeMembers> DraftGrant(const MembersView& view,
         "grants need mode ordered; in this mode, limit clients with `distdb "
         "user`");
   }
-  if (view.entry_format < kEntryFormat3) {
-    return absl::FailedPreconditionError(
-        "grants need protocol 2: run `distdb upgrade` first");
-  }
+  if (view.entry_format < kEntryFormat3) return ReadOnlyUntilUpgrade();
   const NodeId any = view.leader.value_or(NodeId());
   if (absl::Status status = CheckMoment(view, any); !status.ok()) return status;
   if (FindGrant(view.applied.grants, request.name) == request.grant) {

@@ -1,4 +1,4 @@
-// Attacks of one voter that succeed in protocol 1, or once did, against protocol 2.
+// Attacks of one Byzantine voter.
 
 #include <gtest/gtest.h>
 
@@ -408,35 +408,6 @@ TEST(ByzantineVoterTest, ViewsSlowDownAndNeverLeaveTheirConfiguration) {
   cluster.DropWhere(nullptr);
   cluster.Run();
   EXPECT_EQ(cluster.Get(3, "k"), "v");
-}
-
-TEST(ByzantineVoterTest, ALockThatItCensorsUntilTheUpgradeKeepsItsTtl) {
-  for (const Duration skew : {Duration{0}, 3 * kSecond}) {
-    testing::ChangingCluster group(Mode::kOrdered, 4, kFirstEntryFormat);
-    Cluster& cluster = group.cluster();
-    for (int node = 0; node < 4; ++node) {
-      cluster.ShiftClock(node, 3600 * kSecond + node * skew);
-      cluster.Crash(node);
-      cluster.Restart(node);
-    }
-    cluster.Run(10 * kSecond);
-    const int origin = (group.Leader() + 1) % 4;
-    cluster.DropWhere([origin](const InFlight& sent) {
-      return sent.message.kind == MessageKind::kPropose &&
-             sent.message.instance.origin == NodeId(origin);
-    });
-    cluster.Call(origin, Lock(60'000), kMillisecond);
-    group.Upgrade(group.Leader());
-    cluster.Run(10 * kMillisecond);
-    ASSERT_GE(EngineAt(cluster, origin).view(), FirstViewOf(1));
-    cluster.DropWhere(nullptr);
-    cluster.Run(40 * kSecond);
-    EXPECT_EQ(cluster.Get(origin, "lock"), "mine") << skew;
-    for (int node = 0; node < 4; ++node)
-      cluster.ShiftClock(node, 3600 * kSecond + 3 * skew);
-    cluster.Run(40 * kSecond);
-    EXPECT_EQ(cluster.Get(origin, "lock"), "(nil)") << skew;
-  }
 }
 
 // It leads the first view of each configuration.

@@ -45,8 +45,7 @@ void CheckpointRequests::MaybePropose(Effects& effects) {
 bool CheckpointRequests::NoteApplied(const Entry& entry) {
   const NodeId origin = entry.instance.origin;
   if (entry.payload.size() != kBatchHeaderBytes + sizeof(Signature::bytes) ||
-      !entry.IsWrite() || !node_.HasProtocol2() ||
-      !node_.quorums().voters.Contains(origin) ||
+      !entry.IsWrite() || !node_.quorums().voters.Contains(origin) ||
       !IsCheckpointRequest(BodyOf(entry.payload.bytes())))
     return false;
   return Spend(kBurst, refilled_at_[origin]);

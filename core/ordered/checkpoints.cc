@@ -17,6 +17,7 @@
 #include "core/ordered/checkpoint_header.h"
 #include "core/ordered/configuration.h"
 #include "core/ordered/draft.h"
+#include "core/ordered/legacy.h"
 #include "core/sequence/log.h"
 
 namespace distdb::ordered {
@@ -75,7 +76,7 @@ void Checkpoints::NoteApplied(const Entry& entry, uint64_t bytes_before) {
 bool Checkpoints::IsMandatory(const Entry& entry) const {
   const Configuration& configuration = node_.configuration;
   const bool is_ranked =
-      configuration.HasFormat4() &&
+      !legacy::HasUnversionedDisks(configuration) &&
       configuration.members().observers.Contains(entry.instance.origin);
   return entry.ListsMembers() || (entry.LetsInDisk() && !is_ranked);
 }
@@ -118,7 +119,7 @@ void Checkpoints::Abort() {
 void Checkpoints::NoteStateBytes(size_t bytes) {
   writer_.NoteState(
       bytes, log_.entries().bytes() > node_.config.retained_memory_bytes_max,
-      node_.configuration.HasFormat4());
+      !legacy::IsReadOnly(node_.configuration));
   // On a full disk, a checkpoint from before the deletes may not fit. Another one begins at once.
   if (writer_.IsMakingRoom() && rank_ == kOptionalRank &&
       !transfer_.IsWriting() && bytes < writer_.BytesMax() / 4)
@@ -133,8 +134,9 @@ void Checkpoints::Defer(bool is_deferred) {
 
 bool Checkpoints::MayRequest() const {
   // A full disk takes no request, and a node whose disk is full may be the one that lags.
-  return node_.HasProtocol2() && node_.configuration.IsVoter() &&
-         node_.CanVote() && !node_.wal.journal().full();
+  return !legacy::IsReadOnly(node_.configuration) &&
+         node_.configuration.IsVoter() && node_.CanVote() &&
+         !node_.wal.journal().full();
 }
 
 Time Checkpoints::NextDeadline() const {
@@ -192,7 +194,7 @@ void Checkpoints::MaybeStart(Effects& effects) {
               .sessions = log_.applied_sessions(),
               .listed = configuration.first_view().place};
   if (configuration.number() > 0) state.members = configuration.members();
-  if (configuration.HasProtocol2()) state.size = 0;
+  if (!legacy::HasUnsizedCheckpoints(configuration)) state.size = 0;
   if (!is_due_) rank_ = kOptionalRank;
   Start(state, /*is_local=*/!is_due_, effects);
 }
@@ -342,10 +344,10 @@ void Checkpoints::AttestLatest(Effects& effects) const {
 }
 
 // The last resort of a node that cannot ask through the log: a voter without which nothing commits,
-// if the checkpoint stores have overflowed; a member that runs an earlier release; or a new
+// if the checkpoint stores have overflowed; a member of a read-only cluster; or a new
 // machine, which needs more equal attestations than the voters keep if f has shrunk since its
 // files.
-void Checkpoints::TakeIfAskedForLong(NodeId peer) {
+void Checkpoints::TakeIfAskedForLong() {
   const Time now = node_.now;
   if (now >= std::exchange(last_request_at_, now) + IdleTime()) {
     requested_since_ = now;
@@ -353,14 +355,7 @@ void Checkpoints::TakeIfAskedForLong(NodeId peer) {
   const Index latest = latest_index();
   // If requests go on, no f + 1 nodes may have a checkpoint in common. New ones
   // match once writes pause. They back off, as a Byzantine node may ask for ever.
-  // An application waits for its endpoint.
-  const Members& members = node_.configuration.members();
-  const bool is_endpoint = !node_.configuration.HasFormat4() &&
-                           members.grants.has_value() && members.Serves(peer) &&
-                           !members.voters.Contains(peer);
-  const Duration wait = is_endpoint
-                            ? IdleTime() / 16 << std::min(taken_on_request_, 3u)
-                            : IdleTime() << std::min(taken_on_request_, 6u);
+  const Duration wait = IdleTime() << std::min(taken_on_request_, 6u);
   // Those that do not match stay on disk, so beyond the budget the log must have stood still.
   const Time since = PinsTooMuch() ? std::max(requested_since_, applied_at_)
                                    : requested_since_;
@@ -378,9 +373,9 @@ void Checkpoints::TakeIfAskedForLong(NodeId peer) {
 }
 
 void Checkpoints::Offer(NodeId peer, Effects& effects) {
-  if (!node_.configuration.HasFormat4() ||
+  if (legacy::HasUnversionedDisks(node_.configuration) ||
       node_.quorums().voters.Contains(peer) || !node_.HasSession(peer))
-    TakeIfAskedForLong(peer);
+    TakeIfAskedForLong();
   if (const Index base = log_.entries().base(); base > 0) {
     node_.Send(NodeSet::Of(peer), Vouch{.index = base}, effects);
   }

@@ -8,7 +8,7 @@
 // ones at any index, to free its disk or memory, on which nobody relies.
 //
 // Any number of observers may be Byzantine, and could replace each checkpoint before it is
-// complete. So in entry format 4 the k-th readmission, if it is an observer's, has a *rank*: the
+// complete. So the k-th readmission, if it is an observer's, has a *rank*: the
 // trailing zeros of k. It replaces only a checkpoint of a lower rank, and its origin asks again.
 // However slow they are, all nodes then complete the same ones of a high rank. A node that is
 // sending a checkpoint skips requests for a while.
@@ -153,7 +153,7 @@ class Checkpoints {
   void FreeSpace(bool is_short);
   void ShedIfFull(Effects& effects);
   void AskForAttestations(Effects& effects) const;
-  void TakeIfAskedForLong(NodeId peer);
+  void TakeIfAskedForLong();
   void Clean() { store_.Clean(replicated_index(), node_.now, IdleTime()); }
   // A node that is short of space may compact up to here.
   Index CoveredIndex() const {
@@ -168,8 +168,7 @@ class Checkpoints {
   // A few entries that a member never reports can keep any number of later records on disk.
   bool PinsTooMuch() const;
   bool IsLogTooLarge() const {
-    return node_.HasProtocol2() &&
-           (compactor_.ExceedsHardLimit(log_.entries()) || PinsTooMuch());
+    return compactor_.ExceedsHardLimit(log_.entries()) || PinsTooMuch();
   }
   void Attest(NodeSet to, const Checkpoint& checkpoint, Effects& effects) const;
 

@@ -190,11 +190,6 @@ class Protocol1Test : public ComponentTest {
   explicit Protocol1Test(Config config = {})
       : ComponentTest(InFirstFormat(config)) {}
 
-  void Upgrade() {
-    node_.configuration.Adopt(
-        {.voters = NodeSet::FirstN(4), .formats = {{kEntryFormat4, 0}}}, {});
-  }
-
  private:
   static Config InFirstFormat(Config config) {
     config.entry_format = kFirstEntryFormat;

@@ -10,6 +10,7 @@
 #include "core/fields.h"
 #include "core/knob.h"
 #include "core/ordered/disk_status.h"
+#include "core/ordered/legacy.h"
 
 namespace distdb::ordered {
 namespace {
@@ -42,7 +43,7 @@ Configuration::Configuration(const Config& config)
 
 void Configuration::Share() {
   format_ = members_.NextFormat(FirstEntryFormat(config_));
-  if (format_ >= kEntryFormat3)
+  if (!legacy::HasLeaderTimestamps(*this))
     shared_ = std::make_shared<const Members>(members_);
 }
 
@@ -70,8 +71,8 @@ bool Configuration::IsSessionOf(NodeId node, uint32_t session) const {
 
 uint32_t Configuration::DiskVersionOf(NodeId node,
                                       const sequence::Session& last) const {
-  return HasFormat4() ? DiskVersion(last.disk, IsSessionOf(node, last.life))
-                      : 0;
+  if (legacy::HasUnversionedDisks(*this)) return 0;
+  return DiskVersion(last.disk, IsSessionOf(node, last.life));
 }
 
 Notary Configuration::notary() const {

@@ -37,8 +37,6 @@ class Configuration {
   const Members& members() const { return members_; }
   uint32_t number() const { return members_.number; }
   const Quorums& quorums() const { return quorums_; }
-  // Whether the rules of protocol 2 hold (README.md). Once they do, they always will.
-  bool HasProtocol2() const { return shared_ != nullptr; }
   // For Delivery::configuration.
   const std::shared_ptr<const Members>& shared() const { return shared_; }
   // The nodes that this one talks to, including learners and observers.
@@ -48,8 +46,8 @@ class Configuration {
     return names_this_machine_ && !is_joining_ &&
            quorums_.voters.Contains(config_.self);
   }
+  // Of new entries. legacy.h has what differs in earlier formats.
   uint32_t format() const { return format_; }
-  bool HasFormat4() const { return format_ >= kEntryFormat4; }
   // Whether this machine, which is no founder, has yet to get its first configuration. It takes
   // that from a checkpoint, and never replays the log: an earlier configuration may have had too
   // few voters to withstand a Byzantine one, or voters whose keys have been stolen since.

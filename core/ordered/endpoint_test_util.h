@@ -47,9 +47,8 @@ inline void GrantEndpoint(testing::ChangingCluster& group) {
   group.cluster().Run(kSecond);
 }
 
-inline void StartWithEndpoint(testing::ChangingCluster& group,
-                              uint32_t format = kLatestEntryFormat) {
-  Found(group, 4, format);
+inline void StartWithEndpoint(testing::ChangingCluster& group) {
+  Found(group, 4);
   GrantEndpoint(group);
   group.Start(kEndpoint);
   group.cluster().Run(30 * kSecond);

@@ -122,7 +122,6 @@ InstanceId Engine::ProposeTick(const Payload& tick, Effects& effects) {
 }
 
 void Engine::HandleTick(Time now, Effects& effects) {
-  if (!node_.HasProtocol2()) node_.times.Tick(now);
   const bool is_due = now >= NextDeadline();
   node_.now = now;
   if (!std::exchange(has_ticked_, true)) {
@@ -322,7 +321,7 @@ void Engine::HandleVouch(NodeId from, const Message& message,
   const bool is_first =
       attestations_.Add(from, {vouch.index, vouch.pieces, message.payload});
   if (!checkpoints_.CompareWithPeers()) DiscardState(effects);
-  if (node_.HasProtocol2()) Compact();
+  Compact();
   if (vouch.index <= node_.log.commit_index()) return;
   // A transfer needs the attestations of f more nodes.
   if (is_first)
@@ -498,7 +497,7 @@ void Engine::StartConfiguration(Effects& effects) {
   view_changer_.InstallFirstView(effects);
   StartView(effects);
   readmission_.NoteConfigurationStarted(effects);
-  if (node_.HasProtocol2()) monitor_.ShortenTimeout(node_.leader());
+  monitor_.ShortenTimeout(node_.leader());
   monitor_.SuspectIfUnreachable(effects);
 }
 
@@ -638,8 +637,7 @@ void Engine::ScheduleRetransmission() {
   const bool has_news = normal_case_.HasUnreportedProgress();
   const Index commit = node_.log.commit_index();
   // The leader may be waiting for a durable commit index whose report was lost.
-  const bool may_block_window =
-      node_.HasProtocol2() && monitor_.ProposalPendingSince() != kNever;
+  const bool may_block_window = monitor_.ProposalPendingSince() != kNever;
   const bool is_needed =
       has_news ||
       (is_voter && (node_.log.last_index() > commit ||

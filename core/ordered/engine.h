@@ -63,19 +63,13 @@ class Engine final : public Replicator {
 
   absl::Status Admission() const override;
   bool HasRoom() const override {
-    return proposer_.HasRoom() &&
-           (!node_.HasProtocol2() || node_.log_time != WallTime(0));
+    return proposer_.HasRoom() && node_.log_time != WallTime(0);
   }
   InstanceId Propose(Payload payload, Effects& effects) override;
   uint64_t BeginRead() override { return reads_.Begin(); }
   uint64_t ReadableUpTo() const override { return reads_.readable(); }
 
-  void NoteTime(WallTime time) override {
-    node_.log_time = time;
-    if (!node_.HasProtocol2()) node_.times.NoteTime(time);
-  }
-  void NoteClocks(WallTime latest) override { node_.times.NoteClocks(latest); }
-  void NoteFirstExpiry(int64_t at) override { node_.times.NoteFirstExpiry(at); }
+  void NoteTime(WallTime time) override { node_.log_time = time; }
   void BeginBarrier() override;
   bool MayTick() const override;
   InstanceId ProposeTick(const Payload& tick, Effects& effects) override;

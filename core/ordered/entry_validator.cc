@@ -8,9 +8,9 @@
 #include "absl/strings/string_view.h"
 #include "core/apply/permits.h"
 #include "core/digest.h"
-#include "core/entry_format.h"
 #include "core/little_endian.h"
 #include "core/members.h"
+#include "core/ordered/legacy.h"
 #include "core/ordered/proofs.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
@@ -41,8 +41,8 @@ bool EntryValidator::IsBatch(absl::string_view body) const {
   // Earlier releases take a batch with accounts for malformed.
   const bool is_batch =
       well_formed_(body) &&
-      (configuration_.format() >= kEntryFormat4 || !HasAccounts(body));
-  if (!configuration_.HasProtocol2()) return is_batch;
+      (!legacy::IsReadOnly(configuration_) || !HasAccounts(body));
+  if (legacy::HasLeaderTimestamps(configuration_)) return is_batch;
   return body.size() <= config_.payload_bytes_max &&
          (is_batch || IsWellFormedTick(body));
 }
@@ -81,10 +81,10 @@ bool EntryValidator::CanFollow(
                      configuration_.DiskVersionOf(id.origin, session), body);
 }
 
-bool EntryValidator::IsTimely(const sequence::Entry& entry) const {
-  if (!entry.IsWrite() || configuration_.HasProtocol2()) return true;
-  const auto latest = static_cast<uint64_t>(times_.Bound().value());
-  return TimestampOfBatch(entry.payload.bytes()) <= Timestamp(latest);
+Purpose EntryValidator::PurposeOf(Seq seq) const {
+  return seq == Seq(0) || legacy::HasLeaderTimestamps(configuration_)
+             ? Purpose::kWrite
+             : Purpose::kStampedWrite;
 }
 
 bool EntryValidator::IsSigned(const sequence::Entry& entry) const {
@@ -98,8 +98,10 @@ bool EntryValidator::IsSigned(const sequence::Entry& entry) const {
   // In protocol 1, the origin signed the write before the leader added the timestamp.
   std::string unstamped;
   absl::string_view proposed = bytes;
-  if (entry.IsWrite() && purpose == Purpose::kWrite)
+  if (entry.IsWrite() && purpose == Purpose::kWrite) {
+    if (!IsPossible(TimestampOfBatch(bytes))) return false;
     proposed = unstamped = WithTimestamp(bytes, Timestamp(0));
+  }
   // Recognizing an own proposal is cheaper than verifying it.
   const bool is_own = id.origin == config_.self &&
                       entry.life == proposals_.session() &&
@@ -129,7 +131,8 @@ bool EntryValidator::IsAuthorized(NodeId changed, absl::string_view members,
   if (!is_by_learner && !is_by_operator) return false;
   const std::optional<Members> next = ReadMembers(members);
   if (!next.has_value() || !MayFollow(current, *next)) return false;
-  if (next->grants.has_value() && !configuration_.HasProtocol2()) return false;
+  if (next->grants.has_value() && legacy::HasLeaderTimestamps(configuration_))
+    return false;
   return OnlyLetsCount(current, *next) ? is_by_learner : is_by_operator;
 }
 

@@ -1,8 +1,8 @@
 // EntryValidator: the checks that an entry must pass, whoever sent it.
 //
 // They keep a Byzantine leader from forging, repeating or reordering the writes
-// of other nodes, and from advancing the log clock. CanFollow and IsTimely are
-// cheap and run on arrival. A voter runs IsSigned later, while the disk syncs.
+// of other nodes. CanFollow is cheap and runs on arrival. A voter runs IsSigned
+// later, while the disk syncs.
 //
 // A node that does not vote runs all checks on arrival, also on entries that are said to be
 // committed. So whatever it believes about votes, its log has no write that nobody made.
@@ -15,7 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "core/config.h"
 #include "core/ordered/configuration.h"
-#include "core/ordered/times.h"
+#include "core/ordered/proofs.h"
 #include "core/replicator.h"
 #include "core/sequence/log.h"
 #include "core/sequence/proposal_queue.h"
@@ -27,12 +27,11 @@ class EntryValidator {
  public:
   // All references outlive the validator.
   EntryValidator(const Config& config, WellFormed well_formed,
-                 const Configuration& configuration, const Times& times,
+                 const Configuration& configuration,
                  const sequence::ProposalQueue& proposals)
       : config_(config),
         well_formed_(well_formed),
         configuration_(configuration),
-        times_(times),
         proposals_(proposals) {}
 
   // Whether no correct node can have proposed this entry.
@@ -43,10 +42,8 @@ class EntryValidator {
   // that ends with `sessions`.
   bool CanFollow(const sequence::Entry& entry,
                  const std::vector<sequence::Session>& sessions) const;
-  // Whether its timestamp is within the bound of times.h.
-  bool IsTimely(const sequence::Entry& entry) const;
-  // Whether its origin has signed it; for a reconfiguration, the operator. In protocol 2 the
-  // configuration in force must also permit it. Requires an entry that has passed CanFollow.
+  // Whether its origin has signed it; for a reconfiguration, the operator. The configuration in
+  // force must also permit it. Requires an entry that has passed CanFollow.
   bool IsSigned(const sequence::Entry& entry) const;
   // Whether the entry may enter the log or a draft, with the same requirement.
   bool PassesOnArrival(const sequence::Entry& entry) const {
@@ -56,14 +53,10 @@ class EntryValidator {
     bool is_permitted = false;
     bool renews = false;
   };
-  // Of a batch without its signature; see apply/permits.h. Requires protocol 2.
+  // Of a batch without its signature; see apply/permits.h.
   Review ReviewBatch(NodeId origin, absl::string_view body) const;
   // What the signature of an origin's entry is for.
-  Purpose PurposeOf(Seq seq) const {
-    return seq != Seq(0) && configuration_.HasProtocol2()
-               ? Purpose::kStampedWrite
-               : Purpose::kWrite;
-  }
+  Purpose PurposeOf(Seq seq) const;
 
  private:
   bool IsBatch(absl::string_view body) const;
@@ -73,7 +66,6 @@ class EntryValidator {
   const Config& config_;
   const WellFormed well_formed_;
   const Configuration& configuration_;
-  const Times& times_;
   const sequence::ProposalQueue& proposals_;
 };
 

@@ -44,7 +44,7 @@ TEST_F(EntryValidatorTest, RefusesMalformedAndOversizedBatches) {
   const EntryValidator validator(
       node_.config,
       {[](absl::string_view body, size_t) { return body[0] == 'y'; }},
-      node_.configuration, node_.times, node_.proposals);
+      node_.configuration, node_.proposals);
   const auto can_follow = [&](size_t size, char byte) {
     const Payload payload(std::string(size + sizeof(Signature::bytes), byte));
     return validator.CanFollow({0, 1, {Epoch(1), NodeId(3), Seq(1)}, payload},

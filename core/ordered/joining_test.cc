@@ -226,12 +226,12 @@ Duration TimeToGet(Cluster& cluster, int node, const std::string& key) {
 
 // Voter 3 asks each correct one for checkpoints, at different times, so that each takes some
 // that no other has. It may repeat their attestations to a new observer, with no pieces to offer.
-void JoinBesideEchoedAttestations(uint32_t format) {
+TEST(JoiningTest, NoEchoedAttestationKeepsANodeFromACheckpoint) {
   for (const bool echoes : {false, true}) {
     ChangingCluster group(Mode::kOrdered, 4);
     Cluster& cluster = group.cluster();
     // For 72 pieces, which take a store of 5 MB with the default size.
-    Found(group, 4, format, /*piece_bytes=*/100);
+    Found(group, 4, kLatestEntryFormat, /*piece_bytes=*/100);
     for (int i = 0; i < 200; ++i)
       cluster.Put(0, std::to_string(i), std::string(100, 'v'));
     cluster.Run(kSecond);
@@ -257,14 +257,6 @@ void JoinBesideEchoedAttestations(uint32_t format) {
     group.Start(kEndpoint);
     EXPECT_LT(TimeToGet(cluster, kEndpoint, "0"), 2 * kSecond) << echoes;
   }
-}
-
-TEST(JoiningTest, NoEchoedAttestationKeepsANodeFromACheckpoint) {
-  JoinBesideEchoedAttestations(kLatestEntryFormat);
-}
-
-TEST(JoiningTest, NoEchoedAttestationKeepsANodeFromACheckpointInFormat3) {
-  JoinBesideEchoedAttestations(kEntryFormat3);
 }
 
 // With three voters f is 0, but the files of four demand two equal checkpoints.
@@ -327,43 +319,37 @@ void CountCheckpoints(Cluster& cluster, int& taken) {
 }
 
 TEST(JoiningTest, NoSingleAttestationMakesTheVotersTakeCheckpoints) {
-  for (const uint32_t format : {kEntryFormat3, kEntryFormat4}) {
-    ChangingCluster group(Mode::kOrdered, 4);
-    Cluster& cluster = group.cluster();
-    ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group, format));
-    int taken = 0;
-    CountCheckpoints(cluster, taken);
-    for (uint64_t second = 0; second < 100; ++second) {
-      cluster.Inject(3, kEndpoint,
-                     Tell(Vouch{(uint64_t{1} << 50) + second, 1},
-                          cluster.Id(3, 1), Payload("no state")));
-      cluster.Put(kEndpoint, "k", "v");
-      cluster.Run(kSecond);
-    }
-    EXPECT_EQ(taken, 0) << format;
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  ASSERT_NO_FATAL_FAILURE(StartWithEndpoint(group));
+  int taken = 0;
+  CountCheckpoints(cluster, taken);
+  for (uint64_t second = 0; second < 100; ++second) {
+    cluster.Inject(3, kEndpoint,
+                   Tell(Vouch{(uint64_t{1} << 50) + second, 1},
+                        cluster.Id(3, 1), Payload("no state")));
+    cluster.Put(kEndpoint, "k", "v");
+    cluster.Run(kSecond);
   }
+  EXPECT_EQ(taken, 0);
 }
 
 TEST(JoiningTest, AWipedObserverGetsACheckpointAtOnceAndEndsNoView) {
-  for (const uint32_t format :
-       {kFirstEntryFormat, kEntryFormat3, kEntryFormat4}) {
-    SCOPED_TRACE(format);
-    ChangingCluster group(Mode::kOrdered, 4);
-    Cluster& cluster = group.cluster();
-    Found(group, 4, format);
-    group.Observe(0, kEndpoint);
-    cluster.Run(kSecond);
+  ChangingCluster group(Mode::kOrdered, 4);
+  Cluster& cluster = group.cluster();
+  Found(group, 4);
+  group.Observe(0, kEndpoint);
+  cluster.Run(kSecond);
+  group.Start(kEndpoint);
+  const View view = EngineOf(group, 0).view();
+  for (const std::string key : {"first", "second", "third"}) {
+    ASSERT_TRUE(group.CanWrite(0, key));
+    ASSERT_TRUE(group.CanWrite(kEndpoint));
+    Wipe(cluster, kEndpoint);
     group.Start(kEndpoint);
-    const View view = EngineOf(group, 0).view();
-    for (const std::string key : {"first", "second", "third"}) {
-      ASSERT_TRUE(group.CanWrite(0, key));
-      ASSERT_TRUE(group.CanWrite(kEndpoint));
-      Wipe(cluster, kEndpoint);
-      group.Start(kEndpoint);
-      EXPECT_LT(TimeToGet(cluster, kEndpoint, key), kSecond) << key;
-    }
-    EXPECT_EQ(EngineOf(group, 0).view(), view);
+    EXPECT_LT(TimeToGet(cluster, kEndpoint, key), kSecond) << key;
   }
+  EXPECT_EQ(EngineOf(group, 0).view(), view);
 }
 
 // It takes the outdated checkpoint of its reconfiguration before it hears that it is known.

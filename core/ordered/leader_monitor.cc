@@ -151,20 +151,19 @@ Time LeaderMonitor::NextDeadline() const {
   if (Suspects() || node_.OtherVoters().empty() || !node_.CanVote())
     return kNever;
   if (MustViewEnd()) return node_.now;
-  return std::min(TimeoutAt(), views_.IsNormal() ? ClockStalledAt() : kNever);
+  return TimeoutAt();
 }
 
 const char* LeaderMonitor::Verdict() const {
   if (!node_.peers.IsUp(node_.InstalledLeader())) return "is unreachable";
   if (views_.is_abandoned()) return "violated the protocol or was superseded";
-  if (node_.now >= ClockStalledAt()) return "stalled the log clock";
   return IsLeaderSlow() ? "was slow" : "was suspected";
 }
 
 void LeaderMonitor::Tick(Effects& effects) {
   const bool has_timed_out = node_.now >= TimeoutAt();
   if (has_timed_out && !Suspects() && node_.CanVote()) NoteTimeout();
-  if (has_timed_out || StallsClock() || IsFencedLeader() || MustViewEnd()) {
+  if (has_timed_out || IsFencedLeader() || MustViewEnd()) {
     Suspect(effects);
   }
   if (std::exchange(has_lost_leader_, false)) SuspectIfUnreachable(effects);
@@ -255,7 +254,7 @@ void LeaderMonitor::MaybeWithdraw(Effects& effects) {
                          node_.now >= insists_until_ && is_timer_running_ &&
                          node_.now < TimerStart() + Timeout() / 2;
   if (!is_there || views_.is_abandoned() || MustViewEnd() || IsTransferring() ||
-      (IsWorkPending() && !is_timely) || IsLeaderSlow() || StallsClock()) {
+      (IsWorkPending() && !is_timely) || IsLeaderSlow()) {
     return;
   }
   suspected_view_ = 0;
@@ -375,15 +374,13 @@ void LeaderMonitor::UnwatchOrdered() {
                          node_.configuration.DiskVersionOf(each.first, last),
                          BodyOf(each.second.payload.bytes()));
     };
-    if (proposal.seq == Seq(0) && node_.configuration.HasFormat4() &&
+    if (proposal.seq == Seq(0) &&
         !may_follow(node_.log.AppliedSession(origin)) &&
         !may_follow(node_.log.entries().SessionOf(origin))) {
       return true;
     }
     // A leader that has ordered a write may still delay its commit.
-    const Session& ordered = node_.HasProtocol2()
-                                 ? node_.log.AppliedSession(origin)
-                                 : node_.log.entries().SessionOf(origin);
+    const Session& ordered = node_.log.AppliedSession(origin);
     return ordered.life > proposal.session ||
            (ordered.life == proposal.session && ordered.seq >= proposal.seq);
   });

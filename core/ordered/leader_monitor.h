@@ -9,7 +9,7 @@
 //   2. the link to the leader closes, or is down as the view is entered;
 //   3. the leader equivocates or orders an invalid entry, or a committed log
 //      supersedes its log (Abandon); or it proposes an unsafe initial log;
-//   4. the leader is consistently slow (pace.h), or stalls the log clock (times.h);
+//   4. the leader is consistently slow (pace.h);
 //   5. it is this node's turn to lead, but an earlier process may have done so;
 //   6. the view must end (EndView): f + 1 others suspect the leader, or it ignores
 //      a reconfiguration or the backoff of readmissions; or
@@ -189,12 +189,6 @@ class LeaderMonitor {
   Duration TimeoutWith(Duration sync) const;
   Time TimerStart() const;
   Time TimeoutAt() const;
-  Time ClockStalledAt() const {
-    return node_.HasProtocol2() ? kNever : node_.times.OverdueAt(installed_at_);
-  }
-  bool StallsClock() const {
-    return views_.IsNormal() && node_.now >= ClockStalledAt();
-  }
   bool IsFencedLeader() const {
     return !views_.MayLead() && node_.leader() == node_.self();
   }

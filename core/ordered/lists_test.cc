@@ -305,7 +305,8 @@ TEST(ListsTest, EachChangeLeavesEqualCheckpointsForALostDisk) {
     ChangingCluster group(Mode::kOrdered, 5,
                           upgrades ? kFirstEntryFormat : kLatestEntryFormat);
     Cluster& cluster = group.cluster();
-    ASSERT_TRUE(group.CanWrite(0, "before"));
+    ASSERT_EQ(group.CanWrite(0, "before"), !upgrades);
+    cluster.Run(kSecond);
     std::map<std::string, std::set<int>> vouchers;
     cluster.EditSent([&](const testing::InFlight& sent) {
       if (sent.message.kind == MessageKind::kVouch)

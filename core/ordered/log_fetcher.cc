@@ -17,6 +17,7 @@
 #include "core/node_set.h"
 #include "core/numbers.h"
 #include "core/ordered/chain.h"
+#include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
@@ -148,7 +149,8 @@ void LogFetcher::Cancel() {
 
 void LogFetcher::SetAside() {
   // False entries must not pile up from view to view. Protocol 1 has no such bound.
-  const bool may_keep = fetch_.expected.IsProven() || !node_.HasProtocol2() ||
+  const bool may_keep = fetch_.expected.IsProven() ||
+                        legacy::FetchesWithoutDigests(node_.configuration) ||
                         IsShort(draft_, node_.config);
   if (is_active_ && may_keep && draft_.last() > interrupted_.last())
     interrupted_ = draft_;
@@ -224,7 +226,7 @@ void LogFetcher::GuessPrefix() {
   const sequence::Log& entries = node_.log.entries();
   const Index fork = draft_.fork.index;
   const Index head = fetch_.target.head.index;
-  if (!node_.HasProtocol2() ||
+  if (legacy::FetchesWithoutDigests(node_.configuration) ||
       head <= fork + Lowered(Knob::kFetchGuessedEntries, kGuessedMin) ||
       fork < entries.base() || !node_.log.Has(draft_.fork))
     return;
@@ -275,7 +277,7 @@ NodeId LogFetcher::SourceAmong(NodeSet voters) const {
   const auto rank = [this](NodeId voter) {
     const auto delay = delays_.find(voter);
     return std::pair(delay == delays_.end() ? 0 : delay->second,
-                     !node_.HasProtocol2() || voter != good_source_);
+                     voter != good_source_);
   };
   NodeId best = *voters.begin();
   for (const NodeId voter : voters) {
@@ -477,7 +479,7 @@ Index LogFetcher::ProvenIndex() {
     proven = std::max(proven, witness->begun.index);
     accepted.push_back(witness->last());
   }
-  if (node_.HasProtocol2()) return proven;
+  if (!legacy::HasUnboundedTail(node_.configuration)) return proven;
   // In protocol 1 a voter accepts a window past commits that no other correct voter may know of.
   // But f + 1 of them have accepted those entries.
   return std::max(proven,
@@ -512,7 +514,8 @@ bool LogFetcher::AppendToDraft(Entry entry) {
 bool LogFetcher::AwaitsDigests(Effects& effects) {
   const Config& config = node_.config;
   if (fetch_.expected.HasStarted()) return !fetch_.expected.IsProven();
-  if (!node_.HasProtocol2() || draft_.last() == fetch_.target.head.index ||
+  if (legacy::FetchesWithoutDigests(node_.configuration) ||
+      draft_.last() == fetch_.target.head.index ||
       fetch_.new_bytes <
           std::min(config.ordered.fetch_bytes, config.window_bytes_max)) {
     return false;
@@ -563,10 +566,6 @@ LogFetcher::Failure LogFetcher::Drain(Effects& effects) {
       UncommittedBytesMax(node_.config, node_.others().size() + 2);
   std::map<Index, Entry>& received = fetch_.received;
   while (!received.empty() && received.begin()->first <= draft_.last() + 1) {
-    if (!is_trusted && !node_.validator.IsTimely(received.begin()->second)) {
-      fetch_.failed_sources = std::max(fetch_.failed_sources, 1);
-      return Failure::kNone;
-    }
     auto next = received.extract(received.begin());
     const Index index = next.key();
     if (index <= draft_.last()) continue;
@@ -582,7 +581,8 @@ LogFetcher::Failure LogFetcher::Drain(Effects& effects) {
     }
     // The head may be made up, so digests would prove nothing. A node that lags by this much
     // waits for a head that f + 1 voters name.
-    if (node_.HasProtocol2() && fetch_.new_bytes > 2 * bytes_max) {
+    if (!legacy::HasUnboundedTail(node_.configuration) &&
+        fetch_.new_bytes > 2 * bytes_max) {
       Cancel();
       normal_case_.DropUnmatchedSeals();
       return is_installed ? Failure::kNone : Failure::kTooLong;

@@ -11,6 +11,7 @@
 #include "core/check.h"
 #include "core/digest.h"
 #include "core/ordered/draft.h"
+#include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/quorums.h"
 #include "core/sequence/index.h"
@@ -48,7 +49,7 @@ std::optional<LogSelector::Selection> LogSelector::Select(
       candidates.begin(), candidates.end(), [this](const Candidate& each) {
         return !IsFarAhead(node_, fetcher_, each.head);
       });
-  if (is_strict || node_.HasProtocol2()) {
+  if (is_strict || !legacy::HasUnboundedTail(node_.configuration)) {
     candidates.erase(far, candidates.end());
   } else {
     std::reverse(far, candidates.end());
@@ -127,7 +128,9 @@ std::vector<LogSelector::Candidate> LogSelector::Candidates(
 Line LogSelector::LineTo(const Place& end) const {
   return {.forgotten = log_.chain().base(),
           .end = end,
-          .window = node_.HasProtocol2() ? node_.Window() : 0};
+          .window = legacy::HasUnboundedTail(node_.configuration)
+                        ? 0
+                        : node_.Window()};
 }
 
 Line LogSelector::HeldLog(const Place& head) const {

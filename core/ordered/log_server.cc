@@ -105,7 +105,7 @@ void AnswerFetch(const NodeState& node, const LogFetcher& drafts,
   if (head.digest == Digest())
     return ReportCommit(node, ask.index, to, effects);
   if (reader.ok() && drafts.Holds(head)) {
-    if (ask.digests != 0 && node.HasProtocol2())
+    if (ask.digests != 0)
       return SendDigests(node, drafts.DraftOf(head), ask, to, effects);
     SendEntries(node, drafts.DraftOf(head), ask, to, effects);
   }

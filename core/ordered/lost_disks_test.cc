@@ -61,10 +61,6 @@ TEST(LostDisksTest, ClaimingLostDisksChoosesNoLeader) {
           cluster.Inject(
               0, to, Tell(sequence::Propose{1, session}, id, Payload(bytes)));
         }
-        if (format == kEntryFormat4) {
-          cluster.Inject(0, 2,
-                         Tell(Know{Know::kWaits, disk}, cluster.Id(0, 1)));
-        }
         cluster.Run(100 * kMillisecond);
         ASSERT_TRUE(EngineAt(cluster, 1).IsLeading())
             << format << " " << suspects << " " << session;
@@ -104,7 +100,10 @@ TEST(LostDisksTest, NoOldRequestTakesAVoteAway) {
       for (const int to : {1, 2}) cluster.Inject(0, to, request.value());
       cluster.Run(60 * kSecond);
       EXPECT_TRUE(EngineAt(cluster, 3).CanVote()) << format << " " << process;
-      EXPECT_TRUE(Commits(cluster, 1)) << format << " " << process;
+      // A read needs a quorum too, and an old format takes no writes.
+      EXPECT_TRUE(cluster.Call(1, distdb::Get{.key = "k"}).status.ok())
+          << format << " " << process;
+      EXPECT_EQ(Commits(cluster, 1), format == kEntryFormat4) << process;
     }
   }
 }

@@ -62,7 +62,7 @@ struct Accept {
   Index index = 0;
   Index decided = 0;  // I know that all up to there is, and have it on disk.
   Index locked = 0;
-  // In protocol 2: the commit index that a restart would find is this far below `decided`.
+  // The commit index that a restart would find is this far below `decided`.
   uint32_t unrecorded = 0;
 
   template <typename List>
@@ -84,7 +84,7 @@ struct Ask {
   uint32_t number = 0;
   Index after = 0;
   Index index = 0;
-  uint32_t digests = 0;  // 1, in protocol 2: send DIGESTS instead of entries.
+  uint32_t digests = 0;  // 1: send DIGESTS instead of entries.
 
   template <typename List>
   constexpr void Numbers(List& list) {
@@ -234,7 +234,7 @@ struct Get {
   }
 };
 
-// Unlike index 0, this makes no node take a checkpoint, except an earlier release in protocol 1.
+// Unlike index 0, this makes no node take a checkpoint.
 inline constexpr Get kWhichCheckpoints{.index = UINT64_MAX};
 
 struct Piece {
@@ -253,10 +253,9 @@ struct Piece {
 
 struct Know {
   static constexpr MessageKind kKind = MessageKind::kKnow;
-  enum Answer : uint32_t { kAsks = 0, kIsNew = 1, kIsKnown = 2, kWaits = 3 };
+  enum Answer : uint32_t { kAsks = 0, kIsNew = 1, kIsKnown = 2 };
   uint32_t answer = kAsks;
-  // Of the last session of who asks. Where it is new, the number of the members to whom. With
-  // kWaits, an earlier release names its readmitted disk, and asks for the view to end.
+  // Of the last session of who asks. Where it is new, the number of the members to whom.
   uint32_t life = 0;
   // In entry format 4: the DiskVersion of the asker's last disk.
   uint32_t disk_version = 0;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/fault.h"
+#include "core/ordered/legacy.h"
 
 namespace distdb::ordered {
 
@@ -15,6 +16,12 @@ bool NodeState::ConfigurationEndsAt(Index index) const {
           index == configuration.pending_index()) ||
          (index > log.applied_index() &&
           log.entries().At(index).ListsMembers());
+}
+
+Index NodeState::Window() const {
+  return legacy::HasUnboundedTail(configuration)
+             ? UncommittedEntriesMax(config, quorums())
+             : Protocol2Window(config, quorums());
 }
 
 Index NodeState::WindowOf(NodeId origin) const {

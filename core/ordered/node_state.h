@@ -21,7 +21,6 @@
 #include "core/ordered/peers.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
-#include "core/ordered/times.h"
 #include "core/ordered/view_state.h"
 #include "core/ordered/vote_tally.h"
 #include "core/ordered/voted_log.h"
@@ -38,7 +37,7 @@ namespace distdb::ordered {
 struct NodeState {
   NodeState(const Config& settings, WellFormed well_formed)
       : config(settings),
-        validator(config, well_formed, configuration, times, proposals) {}
+        validator(config, well_formed, configuration, proposals) {}
   NodeState(const NodeState&) = delete;
   NodeState& operator=(const NodeState&) = delete;
 
@@ -47,12 +46,8 @@ struct NodeState {
   NodeSet OtherVoters() const { return configuration.OtherVoters(); }
   const Quorums& quorums() const { return configuration.quorums(); }
   Notary notary() const { return configuration.notary(); }
-  bool HasProtocol2() const { return configuration.HasProtocol2(); }
   // W: how many entries a node accepts past the commit index.
-  Index Window() const {
-    return HasProtocol2() ? Protocol2Window(config, quorums())
-                          : UncommittedEntriesMax(config, quorums());
-  }
+  Index Window() const;
   // How many writes of `origin` may be pending, beside a tick.
   Index WindowOf(NodeId origin) const;
   // The highest commit index that some correct node is known to have reached.
@@ -126,14 +121,13 @@ struct NodeState {
   void ReportEquivocation(const TwoLogs& logs, Effects& effects) const;
 
   void Fields(auto& archive) {
-    archive(now, log_time, times, configuration, peers, disk, views, log, votes,
-            wal, proposals);
+    archive(now, log_time, configuration, peers, disk, views, log, votes, wal,
+            proposals);
   }
 
   const Config config;
   Time now;
   WallTime log_time;  // The log clock, or 0 while it is unknown.
-  Times times;        // Only protocol 1 uses it.
   Configuration configuration{config};
   Peers peers{config.nodes};
   DiskStatus disk;

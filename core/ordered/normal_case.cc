@@ -10,6 +10,7 @@
 #include "core/digest.h"
 #include "core/little_endian.h"
 #include "core/numbers.h"
+#include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/quorums.h"
@@ -40,7 +41,7 @@ bool NormalCase::IsViewActive() const {
 }
 
 bool NormalCase::IsInStableWindow(Index index) const {
-  return !node_.HasProtocol2() ||
+  return legacy::HasUnboundedTail(node_.configuration) ||
          index <= std::min(log_.commit_index(), node_.StableIndex()) +
                       node_.Window();
 }
@@ -90,7 +91,7 @@ void NormalCase::VoteAndCommit(Effects& effects) {
   if (committed <= log_.commit_index()) return;
   log_.Commit(committed, CommitReason::kQuorum);
   monitor_.NoteCommit();
-  if (node_.HasProtocol2() && node_.views.IsNormal()) MatchSeals(effects);
+  if (node_.views.IsNormal()) MatchSeals(effects);
   MaybeAccept(effects);  // The window has moved.
 }
 
@@ -170,8 +171,6 @@ bool NormalCase::AppendOrdered(const Message& message, Effects& effects) {
     monitor_.Abandon(effects);
     return false;
   }
-  // The local clock may be the wrong one. Then the entry is fetched later.
-  if (!node_.validator.IsTimely(entry)) return false;
   Append(std::move(entry), effects);
   follows_until_ = node_.now + node_.config.raft.election_timeout / 2;
   return true;
@@ -248,8 +247,8 @@ void NormalCase::HandleSeal(NodeId from, const Message& message,
 
 uint64_t NormalCase::WriteSeal(const SignedPlace& head, Index locked,
                                Effects& effects) {
-  const uint64_t record = wal_.AppendSeal(
-      head, locked, node_.HasProtocol2() ? log_.commit_index() : 0, effects);
+  const uint64_t record =
+      wal_.AppendSeal(head, locked, log_.commit_index(), effects);
   monitor_.pace().NoteWritten(node_.now, record);
   return record;
 }
@@ -363,7 +362,7 @@ Index NormalCase::RecordedIndex() const {
 }
 
 void NormalCase::RecordCommitIndex(Effects& effects) {
-  if (!node_.HasProtocol2() || !node_.CanVote()) return;
+  if (!node_.CanVote()) return;
   const auto lags = [this](Index recorded, Index known) {
     return recorded < known &&
            log_.last_index() - recorded >= node_.Window() / 4;
@@ -416,12 +415,9 @@ void NormalCase::SendVote(NodeSet to, Effects& effects) {
   DISTDB_CHECK(node_.CanVote() || !node_.configuration.IsVoter(),
                "a voter is silent until its disk is admitted");
   reported_index_ = log_.applied_index();
-  uint32_t unrecorded = 0;
-  if (node_.HasProtocol2()) {
-    unrecorded = static_cast<uint32_t>(std::min<Index>(
-        reported_index_ - RecordedIndex(), Accept::kUnrecordedMax));
-    if (to == node_.others()) reported_record_ = RecordedIndex();
-  }
+  const auto unrecorded = static_cast<uint32_t>(std::min<Index>(
+      reported_index_ - RecordedIndex(), Accept::kUnrecordedMax));
+  if (to == node_.others()) reported_record_ = RecordedIndex();
   // A vote for a log that was replaced must not be reported as committed.
   const Place& head = log_.accepted_head().place;
   Place vote =

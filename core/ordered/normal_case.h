@@ -10,7 +10,7 @@
 // With f > 1, committing in one round takes more than a quorum. If those votes
 // are late, a node that has seen a quorum accept casts a second vote, the lock.
 //
-// In protocol 2, a node orders and accepts only within W entries of the commit index that
+// A node orders and accepts only within W entries of the commit index that
 // 2f + 1 voters have recorded. A view change can then always keep what it accepted (choice.h).
 //
 // Invariants: a node votes only in a view that it has installed and not left,

@@ -49,6 +49,51 @@ TEST_F(NormalCaseTest, ReordersEntriesThatOvertakeEachOther) {
   EXPECT_EQ(log_.last_index(), 2u);
 }
 
+class HungLeaderTest : public ComponentTest {
+ protected:
+  HungLeaderTest()
+      : ComponentTest(
+            {.ordered = {.uncommitted_entries = 1, .queued_votes = 1}}) {}
+};
+
+// Its disk syncs nothing, so it can vote for none of them.
+TEST_F(HungLeaderTest, KeepsABoundedNumberOfItsOwnSeals) {
+  node_.views.Install({.view = 4});
+  node_.views.Lead();
+  for (uint32_t i = 1; i <= 20; ++i) {
+    log_.Append(Opening(i), /*record=*/0);
+    normal_case_.Tick(effects_);
+  }
+  EXPECT_EQ(TakeSent<Seal>().size(), 20u);
+  EXPECT_LE(normal_case_.queued_seals(), 3u);
+}
+
+class MergeTest : public ComponentTest {
+ protected:
+  Draft DraftOf(const Place& fork, const Entry& entry) const {
+    return {.fork = fork,
+            .items = {{.entry = entry,
+                       .content = digester_.Compute(entry.instance,
+                                                    entry.payload.bytes()),
+                       .digest = After(fork, entry).digest}}};
+  }
+};
+
+TEST_F(MergeTest, NoFetchedEntryFollowsAnotherLogThatHasCommittedMeanwhile) {
+  const Draft draft = DraftOf(After({}, Opening(1)), Opening(3));
+  Apply(Opening(2));
+  normal_case_.Merge(draft, /*committed=*/0, effects_);
+  EXPECT_EQ(Head(), After({}, Opening(2)));
+}
+
+TEST_F(MergeTest, NoFetchedEntryReplacesTheInitialLogBeforeTheVoteForIt) {
+  log_.Append(Opening(1), /*record=*/0);
+  const Place initial = Head();
+  node_.views.Install({.view = 2, .place = initial});
+  normal_case_.Merge(DraftOf({}, Opening(2)), /*committed=*/0, effects_);
+  EXPECT_EQ(Head(), initial);
+}
+
 class ReorderTest : public ComponentTest {
  protected:
   void OrderRange(uint32_t first, uint32_t last) {

@@ -33,7 +33,7 @@ class Peers : public sequence::Links {
   sequence::Index CommitIndexOf(NodeId node) const {
     return commit_indexes_[node.value()];
   }
-  // In protocol 2: it reports that a restart would not lower its commit index below this.
+  // It reports that a restart would not lower its commit index below this.
   sequence::Index RecordedIndexOf(NodeId node) const {
     return recorded_indexes_[node.value()];
   }

@@ -13,10 +13,10 @@
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/ordered/checkpoint_requests.h"
+#include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/proofs.h"
 #include "core/sequence/index.h"
-#include "core/sequence/second_try.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
 
@@ -75,6 +75,7 @@ std::string WithStamp(absl::string_view batch, WallTime time) {
 }  // namespace
 
 bool Proposer::HasRoom() const {
+  if (legacy::IsReadOnly(node_.configuration)) return false;
   const Index window =
       std::min<Index>(node_.WindowOf(node_.self()), node_.config.window);
   return queue_.HasRoom(window, node_.config.window_bytes_max);
@@ -106,23 +107,15 @@ Payload Proposer::Opening() const {
 
 InstanceId Proposer::Propose(const Payload& batch, Effects& effects) {
   const Seq seq = queue_.next_seq();
-  is_stamping_ = node_.HasProtocol2();
-  // In protocol 1, the leader fills it in.
-  std::string bytes =
-      WithStamp(batch.bytes(), is_stamping_ ? node_.log_time : WallTime(0));
-  if (is_stamping_) {
-    const auto [is_permitted, renews] =
-        node_.validator.ReviewBatch(node_.self(), bytes);
-    // It has waited for room since an earlier configuration.
-    if (!is_permitted) bytes = EmptyBatch(Timestamp(0));
-    if (renews) {
-      last_renewal_ = seq;
-      renewals_.emplace_back(
-          seq, node_.now + node_.config.raft.election_timeout / 2);
-    }
-  } else if (!node_.IsLeading()) {
-    // A deposed leader has no first attempt: another leader orders this.
-    if (auto other = sequence::ForSecondTry(bytes)) bytes = *std::move(other);
+  std::string bytes = WithStamp(batch.bytes(), node_.log_time);
+  const auto [is_permitted, renews] =
+      node_.validator.ReviewBatch(node_.self(), bytes);
+  // It has waited for room since an earlier configuration.
+  if (!is_permitted) bytes = EmptyBatch(Timestamp(0));
+  if (renews) {
+    last_renewal_ = seq;
+    renewals_.emplace_back(seq,
+                           node_.now + node_.config.raft.election_timeout / 2);
   }
   bytes += Sign(seq, bytes);
   Entry proposal = OwnEntry(seq, Payload(std::move(bytes)));
@@ -137,11 +130,11 @@ InstanceId Proposer::Propose(const Payload& batch, Effects& effects) {
 }
 
 void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
-  if (node_.IsLeading() && node_.HasProtocol2() && proposal.IsWrite()) {
+  if (node_.IsLeading() && proposal.IsWrite()) {
     held_.Add(proposal);
     return OrderHeld(effects);
   }
-  if (node_.IsLeading()) return Admit(std::move(proposal), effects);
+  if (node_.IsLeading()) return AdmitOpening(std::move(proposal), effects);
   // The others may still be working in the view that this node has left.
   NodeSet to = NodeSet::Of(node_.leader())
                    .With(node_.InstalledLeader())
@@ -150,9 +143,8 @@ void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
   if (to.empty() || node_.configuration.IsJoining()) {
     to = node_.others();
   } else if (broadcast) {
-    // In protocol 2, only voters hold writes.
-    to = node_.HasProtocol2() && proposal.IsWrite() ? node_.OtherVoters()
-                                                    : node_.others();
+    // Only voters hold writes.
+    to = proposal.IsWrite() ? node_.OtherVoters() : node_.others();
     const Session& ordered = node_.log.entries().SessionOf(node_.self());
     if (node_.views.IsNormal() && proposal.IsWrite() && to.size() > 1 &&
         ordered.life == proposal.life && ordered.seq >= proposal.instance.seq)
@@ -163,27 +155,18 @@ void Proposer::Submit(Entry proposal, bool broadcast, Effects& effects) {
                 proposal.instance, std::move(proposal.payload))});
 }
 
-// A proposal that is refused here is retried by its origin.
-void Proposer::Admit(Entry proposal, Effects& effects) {
-  const NodeId origin = proposal.instance.origin;
-  if (!proposal.IsWrite() && node_.HasProtocol2() &&
-      (IsOpening(node_, origin) || normal_case_.IsWindowFull())) {
+// An opening that is refused here is retried by its origin.
+void Proposer::AdmitOpening(Entry opening, Effects& effects) {
+  const NodeId origin = opening.instance.origin;
+  if (IsOpening(node_, origin) || normal_case_.IsWindowFull()) {
     Entry& next = openings_[origin];
-    if (proposal.life > next.life) next = std::move(proposal);
+    if (opening.life > next.life) next = std::move(opening);
     return;
   }
-  if (normal_case_.IsWindowFull() || !node_.wal.IsViewDurable()) return;
-  if (proposal.IsWrite()) {
-    // The last free space on a disk is reserved for the checkpoint.
-    const WallTime time = node_.times.time();
-    if (node_.wal.snapshots().IsMakingRoom() || time == WallTime(0)) return;
-    proposal.payload =
-        Payload(WithTimestamp(proposal.payload.bytes(),
-                              Timestamp(static_cast<uint64_t>(time.value()))));
-  }
-  if (!node_.ConfigurationEndsAt(node_.log.last_index()) &&
-      node_.validator.CanFollow(proposal, node_.log.entries().sessions())) {
-    normal_case_.OrderEntry(std::move(proposal), effects);
+  if (node_.wal.IsViewDurable() &&
+      !node_.ConfigurationEndsAt(node_.log.last_index()) &&
+      node_.validator.CanFollow(opening, node_.log.entries().sessions())) {
+    normal_case_.OrderEntry(std::move(opening), effects);
   }
 }
 
@@ -274,8 +257,7 @@ void Proposer::Forward(NodeId origin, Effects& effects) {
   if (watched.sent_at < watched.since)
     monitor_.pace().NoteSent(node_.now, proposal.instance, proposal.life);
   monitor_.NoteForwarded(origin);
-  if (!node_.HasProtocol2() || !IsOrdered(proposal))
-    Submit(proposal, /*broadcast=*/false, effects);
+  if (!IsOrdered(proposal)) Submit(proposal, /*broadcast=*/false, effects);
 }
 
 bool Proposer::Verify(NodeId from, View view, const Entry& proposal,
@@ -291,9 +273,10 @@ bool Proposer::Verify(NodeId from, View view, const Entry& proposal,
 
 void Proposer::HandleProposal(NodeId from, View view, const Entry& proposal,
                               Effects& effects) {
-  if (node_.HasProtocol2() && proposal.IsWrite()) {
-    if (node_.configuration.IsVoter() && held_.Wants(proposal) &&
-        Verify(from, view, proposal, effects))
+  if (proposal.IsWrite()) {
+    if (node_.configuration.IsVoter() &&
+        !legacy::HasLeaderTimestamps(node_.configuration) &&
+        held_.Wants(proposal) && Verify(from, view, proposal, effects))
       held_.Add(proposal);
     return;
   }
@@ -304,18 +287,13 @@ void Proposer::HandleProposal(NodeId from, View view, const Entry& proposal,
   const auto found = monitor_.forwarded().find(id.origin);
   const auto* watched =
       found == monitor_.forwarded().end() ? nullptr : &found->second;
-  const bool has_same_id = watched != nullptr &&
-                           watched->session == proposal.life &&
-                           watched->seq == id.seq;
-  const bool is_verified = has_same_id && watched->payload == proposal.payload;
+  const bool is_verified =
+      watched != nullptr && watched->session == proposal.life &&
+      watched->seq == id.seq && watched->payload == proposal.payload;
   if (!is_verified && !Verify(from, view, proposal, effects)) return;
-  if (node_.IsLeading()) return Admit(proposal, effects);
-  // Otherwise two proposals of one origin could displace each other for ever.
-  if (has_same_id || (watched != nullptr && watched->session > proposal.life)) {
-    return;
-  }
+  if (node_.IsLeading()) return AdmitOpening(proposal, effects);
   // By opening ever new sessions, an origin could stop the timer of a write that blocks a tick.
-  if (watched != nullptr && node_.HasProtocol2()) return;
+  if (watched != nullptr) return;
   monitor_.Watch(proposal);
   monitor_.NoteForwarded(id.origin);
   if (from == node_.leader()) return;
@@ -458,18 +436,14 @@ void Proposer::RenewSession(uint32_t session) {
 }
 
 void Proposer::NoteConfigurationStarted() {
-  if (!node_.HasProtocol2()) return;
   openings_.clear();
-  const bool are_stamped = std::exchange(is_stamping_, true);
   queue_.Rewrite(
       [&](absl::string_view batch) {
         if (!node_.validator.ReviewBatch(node_.self(), batch).is_permitted)
           return EmptyBatch(Timestamp(0));
-        return are_stamped ? std::string(batch)
-                           : WithStamp(batch, node_.times.Estimate());
+        return std::string(batch);
       },
       std::bind_front(&Proposer::Sign, this));
-  if (!are_stamped && queue_.bytes() > 0) last_renewal_ = queue_.next_seq() - 1;
   BroadcastAgain();
   held_.DropInvalid();
 }

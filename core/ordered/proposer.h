@@ -12,7 +12,7 @@
 // A node that finds the leader slow (pace.h) broadcasts at once, so that nodes
 // without clients can measure the leader too.
 //
-// In protocol 2, voters hold all that is broadcast until it is applied (held_writes.h). A
+// Voters hold all that is broadcast until it is applied (held_writes.h). A
 // renewal is broadcast half a timeout after it was proposed, even if earlier writes commit
 // meanwhile: by committing those slowly, a leader could otherwise hide it.
 
@@ -74,8 +74,7 @@ class Proposer {
   void AdvanceHeld(Effects& effects);
 
   void Fields(auto& archive) {
-    archive(is_stamping_, renewals_, last_renewal_, broadcast_seq_,
-            last_ordered_, openings_);
+    archive(renewals_, last_renewal_, broadcast_seq_, last_ordered_, openings_);
   }
 
  private:
@@ -96,7 +95,7 @@ class Proposer {
   std::optional<Entry> TakeNext(NodeId origin);
   void OrderHeld(Effects& effects);
   void Submit(Entry proposal, bool broadcast, Effects& effects);
-  void Admit(Entry proposal, Effects& effects);
+  void AdmitOpening(Entry opening, Effects& effects);
 
   const NodeState& node_;
   sequence::ProposalQueue& queue_;
@@ -104,7 +103,6 @@ class Proposer {
   NormalCase& normal_case_;
   LeaderMonitor& monitor_;
 
-  bool is_stamping_ = false;  // The pending writes are those of protocol 2.
   // Pending renewals that are not broadcast yet, and when they will be.
   std::deque<std::pair<Seq, Time>> renewals_;
   // The leader orders one opening of an origin at a time, or they could fill the window. The

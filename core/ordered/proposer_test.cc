@@ -88,7 +88,6 @@ class OpenSessionsTest : public ComponentTest {
   OpenSessionsTest() {
     Apply({0, 1, {Epoch(1)}});
     Apply(Opening(1));
-    node_.times.NoteTime(WallTime(kSecond));
   }
   void Propose(size_t bytes = 1) {
     proposer_.Propose(

@@ -9,6 +9,7 @@
 #include "core/check.h"
 #include "core/largest.h"
 #include "core/members.h"
+#include "core/ordered/legacy.h"
 #include "core/ordered/proofs.h"
 #include "core/sequence/index.h"
 
@@ -66,7 +67,8 @@ void Readmission::Tick(const ViewChangeMessages& view_changes,
     const uint32_t replaces =
         DiskVersion(disk_.generation(), /*has_session=*/true);
     disk_.Revoke();
-    disk_.MarkLost(node_.configuration.HasFormat4() ? replaces : 0);
+    disk_.MarkLost(legacy::HasUnversionedDisks(node_.configuration) ? 0
+                                                                    : replaces);
     proposer_.RenewSession(proposals_.session() + 1);
   }
   Ask(node_.OtherVoters(), effects);
@@ -120,7 +122,6 @@ void Readmission::HandleCertificate(NodeId from, const Message& message,
 void Readmission::HandleKnow(NodeId from, const Know& know, Effects& effects) {
   if (know.answer == Know::kAsks) return Answer(from, effects);
   if (!node_.configuration.Attesters().voters.Contains(from)) return;
-  if (know.answer == Know::kWaits) return HandleReminder(from, know.life);
   if (!IsAsking() || disk_.is_admitted() || disk_.readmitted_at() != 0) return;
   if (know.answer == Know::kIsNew && disk_.is_lost()) {
     // The peer has forgotten this node's votes, but its answer still keeps the request current.
@@ -168,22 +169,6 @@ void Readmission::Answer(NodeId to, Effects& effects) {
              effects);
 }
 
-// An earlier release sends this in place of another request. Not all voters need get it, so a
-// Byzantine node could have the view end without its leader being restored.
-void Readmission::HandleReminder(NodeId from, uint32_t generation) {
-  Peer& peer = peers_[from.value()];
-  if (node_.configuration.HasFormat4() || generation <= 1 ||
-      generation != node_.log.AppliedSession(from).disk ||
-      node_.now <
-          std::max(peer.readmitted_at.value_or(Time()), peer.reminded_at) +
-              Backoff(peer.reminders + 1)) {
-    return;
-  }
-  peer.reminded_at = node_.now;
-  ++peer.reminders;
-  monitor_.RestartView();
-}
-
 void Readmission::HandleKnown(NodeId from, const Know& know) {
   const Quorums attesters = node_.configuration.Attesters();
   // A later answer may name the session that this very process has proposed.
@@ -226,7 +211,7 @@ void Readmission::Join(Effects& effects) {
   const uint32_t generation =
       disk_.is_lost() ? disk_.generation() : LoggedGeneration();
   // What the lost disk reported went into the stable index, so no restart may fall below it.
-  if (disk_.is_lost() && node_.HasProtocol2())
+  if (disk_.is_lost())
     wal_.AppendSeal({}, /*locked=*/0, node_.log.commit_index(), effects);
   certificates_.NoteAdmitted(generation, /*is_new=*/!disk_.is_lost(), effects);
   disk_.Admit(generation, wal_.AppendView(generation, effects));
@@ -293,7 +278,7 @@ void Readmission::NoteReadmitted(Effects& effects) {
   if (IsObserver()) return NoteHasState();
   disk_.NoteReadmission(LoggedGeneration(), node_.log.applied_index());
   // Without the compare-and-swap, only a higher session number voids the earlier requests.
-  if (!node_.configuration.HasFormat4())
+  if (legacy::HasUnversionedDisks(node_.configuration))
     proposer_.RenewSession(proposals_.session() + kSessionsSkipped);
   ask_at_ = kNever;
   Ask(node_.OtherVoters(), effects);

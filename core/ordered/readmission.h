@@ -15,7 +15,7 @@
 // disk is never new (disk_certificates.h).
 //
 // It is readmitted by the entry that opens its session, which the others commit
-// without it. In entry format 4 that is a compare-and-swap: the entry names the
+// without it. That is a compare-and-swap: the entry names the
 // DiskVersion that it replaces, so an old request is void. The others take a
 // checkpoint at the entry, and go on in a new view with the same leader. The node
 // votes again in a view whose initial log has the entry; there, view-change
@@ -123,13 +123,10 @@ class Readmission {
     // How many in a row this leader has ordered. Another one may have restarted since the last.
     NodeId ordered_by;
     uint32_t readmissions = 0;
-    // The same for the reminders of earlier releases.
-    Time reminded_at;
-    uint32_t reminders = 0;
 
     void Fields(auto& archive) {
       archive(has_voted, is_awaited, known_session, known_version,
-              readmitted_at, ordered_by, readmissions, reminded_at, reminders);
+              readmitted_at, ordered_by, readmissions);
     }
   };
 
@@ -143,7 +140,6 @@ class Readmission {
   void AskUnlessAdmitted(Effects& effects);
   void Ask(NodeSet to, Effects& effects);
   void Answer(NodeId to, Effects& effects);
-  void HandleReminder(NodeId from, uint32_t generation);
   void HandleKnown(NodeId from, const Know& know);
   void NoteReadmitted(Effects& effects);
   void ForgetAnswers();

@@ -40,24 +40,6 @@ TEST_F(ReadmissionTest, OnlyVotersOfThisConfigurationAnswerAndOnlyIfAsked) {
   EXPECT_FALSE(node_.disk.is_lost() || node_.disk.is_admitted());
 }
 
-using OldReadmissionTest = Protocol1Test;
-
-TEST_F(OldReadmissionTest, RemindersBackOffAndEndNoViewInFormat4) {
-  Entry entry = Opening(1);
-  entry.payload = Payload(WriteOpening(1, 1, /*has_new_disk=*/true));
-  Apply(entry);
-  const auto ends_next_view = [&](Duration later) {
-    Pass(later);
-    node_.views.Install({.view = node_.view() + 1});
-    readmission_.HandleKnow(NodeId(3), {Know::kWaits, 2}, effects_);
-    return monitor_.MustViewEnd();
-  };
-  EXPECT_TRUE(ends_next_view(kSecond));
-  EXPECT_FALSE(ends_next_view(kSecond));
-  Upgrade();
-  EXPECT_FALSE(ends_next_view(kSecond));
-}
-
 TEST_F(ReadmissionTest, AReadmittedDiskNeitherAsksNorHeedsAnswers) {
   node_.disk.Revoke();
   node_.disk.MarkLost(/*replaces=*/0);

@@ -18,6 +18,7 @@
 #include "core/numbers.h"
 #include "core/ordered/checkpoint_header.h"
 #include "core/ordered/choice.h"
+#include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
@@ -153,7 +154,7 @@ absl::StatusOr<RecoveredState> Replayer::Finish() {
   // As when the view was installed (choice.h).
   const Place& initial = state_.installed.place;
   const Index window = Protocol2Window(config_, configuration_.quorums());
-  if (configuration_.HasProtocol2() && chain_.Has(initial) &&
+  if (!legacy::HasUnboundedTail(configuration_) && chain_.Has(initial) &&
       initial.index > state_.commit_index + window) {
     state_.commit_index = initial.index - window;
   }

@@ -60,7 +60,7 @@ inline Payload SignedWrite(testing::Cluster& cluster, int node,
                            absl::string_view batch) {
   // Protocol 1 signs a write before it has a timestamp.
   std::string bytes = WithTimestamp(batch, Timestamp(0));
-  const Purpose purpose = cluster.replica(node).HasProtocol2()
+  const Purpose purpose = cluster.replica(node).EntryFormat() >= kEntryFormat3
                               ? Purpose::kStampedWrite
                               : Purpose::kWrite;
   AppendSignature(

@@ -14,6 +14,7 @@
 #include "core/numbers.h"
 #include "core/ordered/draft.h"
 #include "core/ordered/equivocation.h"
+#include "core/ordered/legacy.h"
 #include "core/ordered/messages.h"
 #include "core/sequence/index.h"
 
@@ -368,7 +369,7 @@ void ViewChanger::Install(Beginning certificate, Effects& effects) {
     log_.Replace(*std::move(draft), wal_.durable_entries());
   }
   log_.StartView(head.index);
-  if (node_.HasProtocol2()) {
+  if (!legacy::HasUnboundedTail(node_.configuration)) {
     const Index inferred = head.index - std::min(head.index, node_.Window());
     log_.Commit(inferred, CommitReason::kInference);
   }

@@ -61,7 +61,7 @@ class LiveStatus final : public ReplicaStatus {
     return IsLoading() ? 0 : replica()->ExpiriesAhead();
   }
   bool ExpiresByVotes() const override {
-    return !IsLoading() && replica()->HasProtocol2();
+    return !IsLoading() && replica()->ExpiresByVotes();
   }
 
  private:

@@ -7,6 +7,7 @@
 
 #include "core/check.h"
 #include "core/etcd/apply.h"
+#include "core/replica/protocol.h"
 #include "core/store/batch.h"
 #include "core/store/entry.h"
 #include "core/store/history.h"
@@ -39,18 +40,15 @@ int64_t NextHistoryMark(const Store& store) {
 
 }  // namespace
 
-int64_t ExpiryScheduler::FirstExpiry() const {
-  return std::min(store_.next_expiry(), FirstLeaseEnd(store_));
-}
-
 bool ExpiryScheduler::MayExpire() const {
   const std::optional<Leadership> leads = replicator_.Leads();
   return time_.knows_time() && leads.has_value() &&
-         leads->leader == config_.self;
+         leads->leader == config_.self && !AwaitsUpgrade(config_, replicator_);
 }
 
 void ExpiryScheduler::NoteLeadership() {
-  // No lease is renewed while the time is unknown, so they then get the grace of an election.
+  // No lease is renewed while the time is unknown or the cluster is read-only, so they then get the
+  // grace of an election.
   if (!MayExpire()) return;
   const std::pair period(replicator_.Leads()->term, time_.known_since());
   if (std::exchange(led_, period) == period) return;
@@ -59,8 +57,7 @@ void ExpiryScheduler::NoteLeadership() {
 }
 
 // Only a recently ordered entry that is committed shows that clients could have
-// renewed their leases. In mode ordered a partitioned leader stays the leader,
-// and what it orders then may be committed much later.
+// renewed their leases. What a partitioned leader appends may be committed much later.
 bool ExpiryScheduler::HasLogProgressed() const {
   // Both times are rounded down.
   const int64_t waited = (time_.now() - leases_not_before_) / kMillisecond + 1;

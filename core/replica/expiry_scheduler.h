@@ -1,8 +1,8 @@
 // ExpiryScheduler: makes keys and leases expire on time.
 //
-// In a mode with one log, expiry goes by the timestamps in the log, so that all
+// In mode raft, expiry goes by the timestamps in the log, so that all
 // replicas agree. The leader advances that time with an empty batch when a key is
-// due, and proposes the expiry of leases. In other modes, each node hides expired
+// due, and proposes the expiry of leases. In modes without a log, each node hides expired
 // keys by its own clock, and deletes them a while later.
 //
 // A lease must not expire while its owner could not renew it. So a new leader
@@ -41,8 +41,6 @@ class ExpiryScheduler {
 
   // When Expire is due, as of the last Reschedule or Expire.
   Time deadline() const { return deadline_; }
-  // When the first key or lease expires, in milliseconds of the log's time.
-  int64_t FirstExpiry() const;
 
   // In modes without one log, the store follows the wall clock.
   void NoteWallTime() {
@@ -62,7 +60,7 @@ class ExpiryScheduler {
   }
 
  private:
-  // Whether this node leads, and knows the time.
+  // Whether this node leads, knows the time, and may write.
   bool MayExpire() const;
   bool HasLogProgressed() const;
   Time NextDeletion() const;

@@ -7,6 +7,7 @@
 
 #include "core/check.h"
 #include "core/knob.h"
+#include "core/replica/protocol.h"
 
 namespace distdb {
 
@@ -80,7 +81,7 @@ void ExpiryVoter::Poll(int faults, Effects& effects) {
           time_.missed() - std::exchange(missed_, time_.missed());
       missed > 0)
     timers_.NoteMissed(missed);
-  if (!time_.knows_time()) return;
+  if (!time_.knows_time() || AwaitsUpgrade(config_, replicator_)) return;
   // A reconfiguration drops all votes, and may leave gaps in the writes that are held.
   if (std::exchange(configuration_, members.number) != members.number) {
     timers_.Rebuild(store_.leases(), now, time_.LogTime());

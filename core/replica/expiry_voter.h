@@ -1,4 +1,4 @@
-// ExpiryVoter: a voter's part in expiry, in protocol 2 of mode ordered.
+// ExpiryVoter: a voter's part in expiry, in mode ordered.
 //
 // No single node lets anything expire. Each voter proposes a *tick* when something is due:
 // its log clock, and the leases whose TTL has passed here. A key expires once f + 1 ticks
@@ -33,9 +33,11 @@ class ExpiryVoter {
  public:
   static constexpr Duration kInterval = 50 * kMillisecond;
 
+  // All arguments outlive it.
   ExpiryVoter(const Config& config, const Timekeeper& time, const Store& store,
               Replicator* replicator)
-      : self_(config.self),
+      : config_(config),
+        self_(config.self),
         quiet_time_(2 * config.raft.election_timeout),
         time_(time),
         store_(store),
@@ -69,6 +71,7 @@ class ExpiryVoter {
   void Enter(Phase phase);
   void Propose(Effects& effects);
 
+  const Config& config_;
   const NodeId self_;
   // After a start or a reconfiguration, origins get this long to broadcast their renewals again.
   const Duration quiet_time_;

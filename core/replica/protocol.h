@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "absl/status/status.h"
 #include "core/config.h"
 #include "core/members.h"
 #include "core/replicator.h"
@@ -21,14 +22,18 @@ inline uint32_t EntryFormatAt(const Config& config,
              : std::max(FirstEntryFormat(config), members->FormatAt(index));
 }
 
-// The configuration in force, if that has protocol 2 of mode ordered. Else null.
-inline const Members* Protocol2Configuration(const Config& config,
-                                             const Replicator& replicator) {
-  if (config.mode != Mode::kOrdered) return nullptr;
+// Whether the log, as far as it is applied, has an earlier format than the latest. The replica then
+// refuses writes and expires nothing. It still applies all entries that are committed.
+inline bool AwaitsUpgrade(const Config& config, const Replicator& replicator) {
   const Members* const members = replicator.AppliedMembers();
-  return members->NextFormat(FirstEntryFormat(config)) >= kEntryFormat3
-             ? members
-             : nullptr;
+  return members != nullptr && members->NextFormat(FirstEntryFormat(config)) <
+                                   LatestEntryFormat(config.mode);
+}
+
+inline absl::Status ReadOnlyUntilUpgrade() {
+  return absl::FailedPreconditionError(
+      "this cluster has an old entry format, and is read-only until you run "
+      "`distdb upgrade`");
 }
 
 }  // namespace distdb

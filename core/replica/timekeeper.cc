@@ -133,22 +133,6 @@ WallTime Timekeeper::Beginning() const {
   return WallTime(now_ < awaits_reports_until_ ? 0 : 1);
 }
 
-WallTime Timekeeper::FollowProtocol1(int faults) {
-  Timestamp seen = LastWrite();
-  // A Byzantine clock must not keep a restarted node at the time of its last entry, and a new log
-  // begins so late that it need not step.
-  const bool is_new = seen == Timestamp(0) && log_clock() == WallTime(0);
-  if (!clocks_.MajorityAgrees() &&
-      (is_new ? clocks_.HasMiddle()
-              : faults > 0 && clocks_.IsPartlyKnown(faults)))
-    seen = std::max(
-        seen,
-        Timestamp(static_cast<uint64_t>(clocks_.LatestBut(faults).value())));
-  log_clock_.Tick(now_, seen, clocks_.HasMiddle(), clocks_);
-  knows_time_ = true;
-  return log_clock();
-}
-
 WallTime Timekeeper::FollowVoters(NodeSet voters, int faults, bool is_voter) {
   // `faults` may already be lower because a Byzantine voter is being removed.
   std::erase_if(reports_, [voters](const auto& each) {

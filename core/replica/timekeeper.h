@@ -8,7 +8,7 @@
 // A node *knows the time* while a majority of the clocks agrees, by recent reports
 // (store/clocks.h). Otherwise it grants no TTL, and expires nothing.
 //
-// In protocol 2 of mode ordered each node stamps its own writes, and hours may pass without
+// In mode ordered each node stamps its own writes, and hours may pass without
 // a time in the log. So voters report their log clocks, and a node advances its own to the
 // (f + 1)-th largest. It never goes back: a node that was paused reads old reports.
 
@@ -52,7 +52,7 @@ class Timekeeper {
   Time awaits_reports_until() const { return awaits_reports_until_; }
   // When it came to know the time, not counting the moments in which it awaited reports.
   Time known_since() const { return known_since_; }
-  // In protocol 2: how much time its monotonic clock has missed in all, by those of the voters.
+  // In mode ordered: how much time its monotonic clock has missed in all, by those of the voters.
   Duration missed() const { return missed_; }
   // In milliseconds since the Unix epoch.
   int64_t LogTime() const;
@@ -80,10 +80,7 @@ class Timekeeper {
   void FollowClocks() { knows_time_ = clocks_.MajorityAgrees(); }
   // In mode raft. Returns the time for the next entry, which is the last one that was known.
   WallTime FollowLog();
-  // In protocol 1, whose followers bound the leader's time (ordered/times.h). It does without
-  // agreement, and returns 0 while a new log has no time.
-  WallTime FollowProtocol1(int faults);
-  // In protocol 2. It returns 0, and so holds all writes back, until 2f + 1 voters have reported
+  // In mode ordered. It returns 0, and so holds all writes back, until 2f + 1 voters have reported
   // since the last jump, of which this node may be one: the stamp also dates the history.
   WallTime FollowVoters(NodeSet voters, int faults, bool is_voter);
 

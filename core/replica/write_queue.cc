@@ -48,11 +48,7 @@ absl::Status RefusalOfMutations(const Applied& applied, size_t begin,
     return absl::OkStatus();
   if (first->second == Applied::Refusal::kDenied) return UsersHaveChanged();
   if (first->second == Applied::Refusal::kRestoring) return RestoreInProgress();
-  // Several mutations are apart only in a write of protocol 1 that fits no transaction.
-  return end - begin == 1 ? QuotaExceeded()
-                          : absl::DeadlineExceededError(
-                                "a quota took effect while the write was in "
-                                "flight; it may be partly applied");
+  return QuotaExceeded();
 }
 
 // Each operation with an integer result tells whether one key existed.
@@ -105,14 +101,10 @@ void WriteQueue::Add(const Request& request, const Write& write,
   const bool is_one_step = store_.history() != nullptr || has_user;
   if (status.ok() && write.mutations.size() > 1 &&
       (is_one_step || config_.mode == Mode::kOrdered)) {
-    // As a transaction, the mutations share one revision, permission check and quota check. Both
-    // the upgrade and the first grant may commit before this write does.
-    const Transaction transaction = AsTransaction(write, has_user);
-    if (kBatchHeaderBytes + EncodedBytes(transaction) <
-            config_.payload_bytes_max ||
-        is_one_step || Protocol2Configuration(config_, replicator_) != nullptr)
-      return AddTransaction(request, transaction, Kind::kWriteAsTransaction,
-                            effects);
+    // As a transaction, the mutations share one revision, permission check and quota check. The
+    // first grant may commit before this write does.
+    return AddTransaction(request, AsTransaction(write, has_user),
+                          Kind::kWriteAsTransaction, effects);
   }
   const std::vector<Mutation>& mutations = expires ? resolved : write.mutations;
   size_t bytes = 0;
@@ -160,6 +152,7 @@ absl::Status WriteQueue::CheckRoom(Kind kind, size_t bytes,
 }
 
 absl::Status WriteQueue::Admission() const {
+  if (AwaitsUpgrade(config_, replicator_)) return ReadOnlyUntilUpgrade();
   if (!is_sealed_) return replicator_.Admission();
   return absl::ResourceExhaustedError(
       "the membership is changing, so the write was not applied; retry");
@@ -167,11 +160,10 @@ absl::Status WriteQueue::Admission() const {
 
 absl::Status WriteQueue::Review(const Command& command,
                                 size_t& range_compares) const {
-  const Members* const members = Protocol2Configuration(config_, replicator_);
-  if (members == nullptr) return absl::OkStatus();
+  if (config_.mode != Mode::kOrdered) return absl::OkStatus();
   // Voters would reject the whole batch.
-  WriteReview review(*members, config_.self,
-                     members->NextFormat(FirstEntryFormat(config_)));
+  WriteReview review(*replicator_.AppliedMembers(), config_.self,
+                     kLatestEntryFormat);
   if (const auto* const write = std::get_if<Write>(&command)) {
     review.Add(*write);
   } else {

@@ -62,15 +62,6 @@ size_t BytesAdded(const std::vector<Change>& changes) {
   return bytes;
 }
 
-// The entry that frees the changes before `revision`, which is at most now() + 1.
-etcd::Request CompactTo(const KeyHistory& history, Revision revision,
-                        bool may_compact) {
-  if (!may_compact) return etcd::Trim{revision};
-  // Compact keeps what the current revision has deleted. This skips a revision.
-  if (revision > history.now()) return etcd::Restore{.revision = revision};
-  return etcd::Compact{static_cast<int64_t>(revision)};
-}
-
 // The revision to which the retention's own limits compact, or less if there is nothing to do.
 Revision FirstRetained(const KeyHistory& history, int64_t time) {
   Revision first = history.bytes() > history.BytesMax()
@@ -189,7 +180,7 @@ uint64_t MemoryGate::RoomBeforeRelief(uint64_t used,
 }
 
 std::optional<etcd::Request> MemoryGate::CompleteCompaction(
-    bool may_compact, bool has_full_peer) const {
+    bool has_full_peer) const {
   constexpr size_t kLargeRevisionBytes = 64 << 10;
   const bool refuses_writes = ShortOfDisk().has_value();
   if (!refuses_writes && !has_full_peer) return std::nullopt;
@@ -203,10 +194,10 @@ std::optional<etcd::Request> MemoryGate::CompleteCompaction(
           std::max(kLargeRevisionBytes, worthwhile) ||
       history.BytesOf(next) > kLargeRevisionBytes)
     return std::nullopt;
-  return CompactTo(history, next, may_compact);
+  return etcd::Trim{next};
 }
 
-std::optional<etcd::Request> MemoryGate::Relief(uint64_t used, bool may_compact,
+std::optional<etcd::Request> MemoryGate::Relief(uint64_t used,
                                                 bool has_full_peer) const {
   const KeyHistory* const history = store_->history();
   // A stalled node could only forward the entry, and its shortage must not cost all their history.
@@ -214,8 +205,7 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used, bool may_compact,
   // Log entries enforce the retention, but a full cluster refuses the writes that would make them.
   if (!history->retention().follows_memory && Alarm(used).has_value()) {
     const Revision retained = FirstRetained(*history, store_->time());
-    if (retained > history->compacted())
-      return CompactTo(*history, retained, may_compact);
+    if (retained > history->compacted()) return etcd::Trim{retained};
   }
   const MemoryOf tightest = Tightest(used);
   const std::optional<uint64_t> percent =
@@ -224,12 +214,10 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used, bool may_compact,
       percent.has_value() &&
       (tightest.percent() >= *percent || IsClusterShortOfDisk() ||
        ShortOfMemory(used).has_value());
-  if (!is_needed) return CompleteCompaction(may_compact, has_full_peer);
+  if (!is_needed) return CompleteCompaction(has_full_peer);
   // The newer half stays, for watches that lag, unless that is only the current revision.
   const Revision first = history->FirstWithin(history->bytes() / 2);
-  return CompactTo(*history,
-                   first < history->now() ? first : history->now() + 1,
-                   may_compact);
+  return etcd::Trim{first < history->now() ? first : history->now() + 1};
 }
 
 std::optional<etcd::Request> MemoryGate::DefaultRetention(

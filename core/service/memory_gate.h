@@ -115,11 +115,10 @@ class MemoryGate {
   void NoteRefused(const Command& command);
   void Disarm() { refused_bytes_ = 0; }
 
-  // A log entry that frees history, where that has crowded out data. All replicas
-  // apply it, so they stay equal whatever their own memory is. Without `may_compact` it is an
-  // etcd::Trim, which needs entry format 4. `has_full_peer`: a peer's disk takes no writes.
+  // An etcd::Trim that frees history, where that has crowded out data. All replicas apply it, so
+  // they stay equal whatever their own memory is. `has_full_peer`: a peer's disk takes no writes.
   // A history whose size limit the operator has set does not give way: writes are refused instead.
-  std::optional<etcd::Request> Relief(uint64_t used, bool may_compact = true,
+  std::optional<etcd::Request> Relief(uint64_t used,
                                       bool has_full_peer = false) const;
   // How much more memory may be used before that, or before writes are refused. Requires a history,
   // which is about to take `added_history` more of it.
@@ -152,8 +151,7 @@ class MemoryGate {
   std::optional<NodeId> ShortOfMemory(uint64_t used) const;
   // A compaction keeps the values that its own revision has deleted. If a disk needs their space,
   // returns the entry that compacts one more revision.
-  std::optional<etcd::Request> CompleteCompaction(bool may_compact,
-                                                  bool has_full_peer) const;
+  std::optional<etcd::Request> CompleteCompaction(bool has_full_peer) const;
   // From how much memory in use the history is compacted, if at all, once it has grown so much.
   std::optional<uint64_t> ReliefPercent(size_t added_memory,
                                         uint64_t max) const;

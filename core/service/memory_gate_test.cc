@@ -48,8 +48,7 @@ TEST(MemoryGateTest, ScarceMemoryCompactsNoHistoryThatIsOnDisk) {
       store.Put("k", {.timestamp = Timestamp(position)}, value);
     }
     const MemoryGate gate(kSelf, kLarge, &kAnyPeer, &store);
-    EXPECT_EQ(gate.Relief(kLarge, /*may_compact=*/true).has_value(),
-              !value.is_stored());
+    EXPECT_EQ(gate.Relief(kLarge).has_value(), !value.is_stored());
   }
 }
 
@@ -227,7 +226,7 @@ TEST_F(FullStoreTest, WhatTheLastRevisionHasDeletedIsFreedToo) {
 
 TEST_F(FullStoreTest, AFullPeerCompletesACompactionAndLosesNoLargeRevision) {
   const auto relief = [&](bool has_full_peer) {
-    return gate_.Relief(0, /*may_compact=*/false, has_full_peer);
+    return gate_.Relief(0, has_full_peer);
   };
   const auto delete_and_compact = [&] {
     for (const char* key : {"a", "b", "c", "keep"}) PutTenth(key);
@@ -260,10 +259,9 @@ TEST_F(FullStoreTest, ADeleteIsKeptWhileMemoryIsFarFromFull) {
   EXPECT_TRUE(gate_.Relief(used + room + kLarge / 100).has_value());
 }
 
-TEST_F(FullStoreTest, WhoMayNotCompactTrimsAsMuch) {
+TEST_F(FullStoreTest, TheReliefIsATrimWhichAnyGrantMayPropose) {
   for (int i = 0; i < 5; ++i) PutTenth("k");
-  Apply(std::get<etcd::Trim>(
-      gate_.Relief(kLarge, /*may_compact=*/false).value()));
+  Apply(std::get<etcd::Trim>(gate_.Relief(kLarge).value()));
   EXPECT_EQ(store_.history()->bytes() / (kLarge / 10), 2u);
   const Revision now = store_.history()->now();
   Apply(etcd::Trim{UINT64_MAX});

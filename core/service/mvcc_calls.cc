@@ -166,17 +166,9 @@ void MvccCalls::Barrier(const Context& context, bool serializable,
   reads_.Read(context.stream, std::move(needs), std::move(then));
 }
 
-bool MvccCalls::MustBeginHistory(const Context& context) const {
-  // In entry format 4, only a history shows which stored values a write reads.
-  return !host_.status().HasHistory() &&
-         (host_.status().FirstFormat() >= kEntryFormat2 ||
-          host_.status().Format() >= kEntryFormat4 ||
-          context.account.has_value());
-}
-
 void MvccCalls::Write(const Context& context, const etcd::Request& request,
                       OnResponse then) {
-  if (MustBeginHistory(context)) {
+  if (!host_.status().HasHistory()) {
     return Barrier(
         context, /*serializable=*/false,
         [=, this](const StoreView&) { Write(context, request, then); });
@@ -184,25 +176,12 @@ void MvccCalls::Write(const Context& context, const etcd::Request& request,
   if (HasUnrestricted(context.user.get(), kRightToWrite) ||
       etcd::LeasesOf(request).empty())
     return Propose(context, request, std::move(then));
-  if (host_.status().Format() >= kEntryFormat2)
-    return Propose(context, Restrict(request, *context.user), std::move(then));
-  auto check = [this, context, request,
-                then = std::move(then)](const StoreView& view) {
-    if (!etcd::MayAccessKeysOf(context.user.get(), kRightToWrite,
-                               etcd::LeasesOf(request), *view))
-      return host_.Fail(context.stream, PermissionDenied());
-    Propose(context, request, then);
-  };
-  // This node may not have heard of all keys of the lease yet. One that is attached
-  // between the check and the commit is still missed.
-  Barrier(context, /*serializable=*/false, std::move(check));
+  Propose(context, Restrict(request, *context.user), std::move(then));
 }
 
 void MvccCalls::Propose(const Context& context, const etcd::Request& request,
                         OnResponse then) {
-  Transaction command = AsCommand(
-      request, host_.status().Format() >= kEntryFormat2 ? context.account
-                                                        : std::nullopt);
+  Transaction command = AsCommand(request, context.account);
   if (command.operations[0].value.size() > request_bytes_max_) {
     return host_.Fail(context.stream, absl::InvalidArgumentError(
                                           "etcdserver: request is too large"));
@@ -227,7 +206,8 @@ void MvccCalls::Propose(const Context& context, const etcd::Request& request,
 }
 
 void MvccCalls::Handle(const Context& context, const etcd::Request& write) {
-  if (MustBeginHistory(context)) {
+  // Only a history shows which stored values a write reads.
+  if (!host_.status().HasHistory()) {
     return Barrier(context, /*serializable=*/false,
                    [=, this](const StoreView&) { Handle(context, write); });
   }

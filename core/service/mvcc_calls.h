@@ -57,8 +57,6 @@ class MvccCalls {
   int64_t DrawLeaseId();
 
  private:
-  // Whether a write must follow a log entry that begins the MVCC history.
-  bool MustBeginHistory(const Context& context) const;
   // The wait counts towards the request's timeout.
   void WriteOnceFetched(Context context, const etcd::Request& write,
                         std::vector<Value> values);

@@ -94,11 +94,14 @@ absl::Status Service::CheckSupport(const Request& request) const {
 
 bool Service::IsPlain(const Request& request) const {
   if (!host_.status().HasLog()) return true;
-  // Starting the history takes a quorum, which a serializable read must not need.
   const auto* const read = std::get_if<Read>(&request);
-  return read != nullptr && read->serializable &&
-         !host_.status().HasHistory() && LacksLeader() &&
-         host_.status().HasData() && host_.status().KeyCount() > 0 &&
+  if (read == nullptr || host_.status().HasHistory()) return false;
+  // Starting the history is a write. A read-only cluster refuses it, and it takes a quorum, which
+  // a serializable read must not need.
+  const bool cannot_write =
+      host_.status().Format() < kLatestEntryFormat ||
+      (read->serializable && LacksLeader() && host_.status().KeyCount() > 0);
+  return cannot_write && host_.status().HasData() &&
          CheckPlainSupport(request, /*has_log=*/true).ok();
 }
 

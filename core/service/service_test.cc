@@ -60,19 +60,16 @@ TEST_F(ServiceTest, EachCallIsPermittedToTheRightUsers) {
       {Proclaim{"a", 1}, "OA"},
       {FindOwner{"a"}, "ROA"},
   };
-  for (const uint32_t format : {kFirstEntryFormat, kEntryFormat2}) {
-    format_ = format;
-    for (const auto& row : table) {
-      std::string permitted;
-      for (const User& user : users) {
-        Do(etcd::LeaseRevoke{7});
-        Do(etcd::LeaseGrant{7, 60});
-        Do(etcd::Put{"a", "v", 7});
-        if (errors_[Ask(row.first, &user)] != PermissionDenied())
-          permitted += user.name;
-      }
-      EXPECT_EQ(permitted, row.second) << "row " << &row - table;
+  for (const auto& row : table) {
+    std::string permitted;
+    for (const User& user : users) {
+      Do(etcd::LeaseRevoke{7});
+      Do(etcd::LeaseGrant{7, 60});
+      Do(etcd::Put{"a", "v", 7});
+      if (errors_[Ask(row.first, &user)] != PermissionDenied())
+        permitted += user.name;
     }
+    EXPECT_EQ(permitted, row.second) << "row " << &row - table;
   }
 }
 
@@ -204,13 +201,22 @@ TEST_F(ServiceTest, OnlyANewAndEmptyClusterStartsAtRevisionOne) {
   const auto first_put = [this](uint32_t format, bool is_empty) {
     store_ = Store();
     position_ = 100;
-    format_ = format;
+    first_format_ = format;
     if (!is_empty) store_.Put("old", NextVersion(), "");
     return responses_[Ask(etcd::Put{"a"})].at(0).revision;
   };
   EXPECT_EQ(first_put(kEntryFormat2, /*is_empty=*/true), 2u);
   EXPECT_GT(first_put(kEntryFormat2, /*is_empty=*/false), 100u);
   EXPECT_GT(first_put(kFirstEntryFormat, /*is_empty=*/true), 100u);
+}
+
+TEST_F(ServiceTest, AReadOfAReadOnlyClusterBeginsNoHistory) {
+  format_ = kFirstEntryFormat;
+  store_ = Store();
+  store_.Put("old", NextVersion(), "v");
+  const StreamId stream = Ask(Read{{.keys = {"old"}}});
+  EXPECT_EQ(std::get<etcd::RangeAnswer>(responses_[stream].at(0).is).count, 1);
+  EXPECT_FALSE(HasHistory());
 }
 
 TEST_F(ServiceTest, ASerializableReadNeedsNoLeaderBeforeTheHistoryBegins) {

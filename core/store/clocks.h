@@ -66,14 +66,6 @@ class Clocks {
   // Whether the clocks of a majority of the members count as equal. Then one that is right
   // is among them, also while others are not known yet.
   bool MajorityAgrees() const;
-  // The latest that is known, but for so many: they may be those of liars.
-  WallTime LatestBut(int liars) const {
-    return WallTime(now_.value() + At(std::max(Known() - 1 - liars, 0)));
-  }
-  // Whether more clocks are known than may be false, but not all.
-  bool IsPartlyKnown(int liars) const {
-    return Known() > liars && Known() < nodes_;
-  }
 
   WallTime Own() const { return WallTime(now_.value() + own_); }
   // What time it is: by the own clock, if it is not too far from the middle.

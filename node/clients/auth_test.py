@@ -5,7 +5,6 @@ import base64
 import contextlib
 import http.client
 import json
-import re
 import select
 import signal
 import socket
@@ -28,23 +27,10 @@ def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-class Cluster(Distdb):
-
-    def __init__(self, mode: str, nodes: int, entry_format: int) -> None:
-        super().__init__('node/distdb', nodes, mode=mode)
-        self.entry_format = entry_format
-
-    def prepare(self) -> None:
-        super().prepare()
-        for config in map(self.config, range(len(self.ports))):
-            config.write_text(re.sub('(?<=first_entry_format: ).*', str(self.entry_format),
-                                     config.read_text()))
-
-
 class AuthTest(unittest.TestCase):
 
-    def start(self, mode: str = 'ordered', nodes: int = 4, entry_format: int = 4) -> None:
-        self.cluster: Distdb = self.enterContext(Cluster(mode, nodes, entry_format))
+    def start(self, mode: str = 'ordered', nodes: int = 4) -> None:
+        self.cluster: Distdb = self.enterContext(Distdb('node/distdb', nodes, mode=mode))
         self.root = ''
 
     def send(self, node: int, method: str, token: str, fields: Any) -> http.client.HTTPConnection:
@@ -241,8 +227,8 @@ class AuthTest(unittest.TestCase):
                     'GETSET ann/later 1', 'RENAME ann/later ann/a',
                     'EVAL "redis.call(\'SET\', KEYS[1], \'intruder\')" 1 ann/a',
                     'EVAL "return redis.call(\'GET\', KEYS[1])" 1 ann/later']
-        for mode, nodes, entry_format in ('raft', 3, 4), ('ordered', 4, 4), ('raft', 3, 2):
-            self.start(mode, nodes, entry_format)
+        for mode, nodes in ('raft', 3), ('ordered', 4):
+            self.start(mode, nodes)
             self.must('kv/put', key=encoded('ann/a'), value=encoded('owner'))
             lead = self.distdb('lead', '1', f'--dir={self.cluster.data}', env={})
             self.assertEqual(lead.returncode, 0, lead.stderr)

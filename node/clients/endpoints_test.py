@@ -69,7 +69,7 @@ class EndpointsTest(unittest.TestCase):
         self.assertEqual((now['value'], now['lease'], first['kvs'][0]['value']),
                          (encoded('second'), '9', encoded('first')))
 
-    def test_a_stored_cluster_works_as_before_until_each_switch(self) -> None:
+    def test_a_stored_cluster_is_upgraded_and_gets_an_endpoint(self) -> None:
         cluster = self.cluster = self.enterContext(EndpointCluster('node/distdb', endpoints=0))
         init_as_stored(cluster)
         shutil.unpack_archive(STORED, cluster.folder)
@@ -79,9 +79,10 @@ class EndpointsTest(unittest.TestCase):
         with self.assertRaisesRegex(SystemExit, 'distdb upgrade'):
             cluster.operate('grant', 'app', '--nodes=1', '--prefix=')
 
-        wait_for('all voters', lambda: all(cluster.status(each)['healthy'] for each in VOTERS))
-        self.call(2, 'lease/grant', TTL=2, ID=10)
+        for voter in VOTERS:
+            self.expect_stored_data(voter)
         cluster.operate('upgrade')
+        self.call(2, 'lease/grant', TTL=2, ID=10)
         self.assertEqual(cluster.redis(3)('SET', 'by', 'a voter'), 'OK')
         with ThreadPoolExecutor() as pool:
             adding = pool.submit(cluster.operate, 'members', 'add', '--observer', '--for=app',

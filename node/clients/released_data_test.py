@@ -2,7 +2,8 @@
 """What clusters of each release have stored opens whole, before and after `distdb upgrade`.
 
 It opens every fixture with all nodes up, and a sample with one node down and with one disk lost.
---long does the last two with every fixture. It writes only to clusters in the latest entry format.
+--long does the last two with every fixture. Before the upgrade, each cluster of an old entry
+format must refuse writes, and serve reads and backups.
 DISTDB names another program, and `-k PATTERN` selects tests.
 """
 
@@ -14,6 +15,7 @@ import subprocess
 import sys
 import unittest
 from pathlib import Path
+from urllib.error import HTTPError
 
 from launcher import PATIENCE, wait_until
 from stored_cluster import (LEASE, RELEASES, Fixture, Recorded, StoredCluster, encoded,
@@ -141,6 +143,35 @@ class Reopened(StoredCluster):
         wait_until(have_snapshots, 'each node has taken a snapshot')
 
 
+class Handwritten(Reopened):
+    """A new cluster without `first_entry_format`, and without the keys that an upgrade needs."""
+
+    founds_by_markers = True
+
+    def __init__(self, fixture):
+        super().__init__(fixture)
+        self.recorded = Recorded()
+        self.with_keys = {}
+        self.flags = ['--insecure'] if self.mode == 'raft' else []
+
+    def prepare(self):
+        StoredCluster.prepare(self)
+        self.fix_identity()
+        keys = 'admin_key' if self.mode == 'ordered' else 'key_file|public_key|issue._certificate'
+        for config in map(self.config, self.nodes):
+            self.with_keys[config] = config.read_text()
+            config.write_text(re.sub(rf'(?m)^ *({keys}): .*\n', '', config.read_text()))
+
+    def command(self, node):
+        return super().command(node) + self.flags
+
+    def add_keys(self):
+        for config, text in self.with_keys.items():
+            config.write_text(text)
+        self.flags = []
+        self.restart_all()
+
+
 class ReleasedDataTest(unittest.TestCase):
     maxDiff = 4000
 
@@ -194,6 +225,26 @@ class ReleasedDataTest(unittest.TestCase):
             entry_format = RELEASES[release][mode][-1]
         self.assertEqual(cluster.status(0)['entry_format'], str(entry_format))
 
+    def expect_read_only(self, cluster, remedy=''):
+        """Both APIs, the status and the log name the remedy."""
+        refusal = f'read-only until you run `distdb upgrade`.*{remedy}'
+        for node in cluster.processes:
+            with self.assertRaisesRegex(OSError, f'ERR .*{refusal}'):
+                cluster.redis(node, 'SET', 'refused', 'v')
+            with self.assertRaises(HTTPError) as put:
+                cluster.write(node, 'refused', 'v')
+            self.assertRegex(put.exception.read().decode(), refusal)
+            wait_until(lambda node=node: re.search(refusal, cluster.redis(node, 'DISTDB.STATUS'))
+                       and re.search(refusal, cluster.log(node).read_text()), 'it names the remedy')
+
+    def expect_backup(self, cluster):
+        file = cluster.data / 'backup'
+        cluster.operate('backup', str(file))
+        cluster.output('restore', str(file), '--dry_run')
+        saved = file.read_bytes()
+        self.assertEqual([key for key, kv in cluster.recorded.keys.items()
+                          if key.encode() not in saved or kv['value'].encode() not in saved], [])
+
     def expect_passwords(self, cluster):
         """Comes last, since clients need a token afterwards."""
         for user, password in cluster.recorded.passwords.items():
@@ -210,10 +261,25 @@ class ReleasedDataTest(unittest.TestCase):
         self.expect_stored_format(cluster)
         if cluster.has_lost_node:
             self.assertEqual(cluster.status(0)['members_list'], '1')
+        if (cluster.fixture.entry_format and not cluster.has_latest_format(0)
+                and not cluster.fixture.state.startswith('switch_on')):
+            self.expect_read_only(cluster)
+            self.expect_backup(cluster)
+        cluster.upgrade()
+        cluster.write(0, 'upgraded', 'yes')
+        self.assertEqual(cluster.redis(1, 'SET', 'upgraded', 'yes'), 'OK')
+        cluster.recorded.keys['upgraded'] = {'value': 'yes'}
+        self.expect_whole(cluster)
+        self.expect_passwords(cluster)
+
+    def keys_added(self, cluster):
+        cluster.start_all()
+        self.expect_whole(cluster)
+        self.expect_read_only(cluster, 'set admin_key' if cluster.mode == 'ordered' else 'key_file')
+        cluster.add_keys()
         cluster.upgrade()
         cluster.write(0, 'upgraded', 'yes')
         self.expect_whole(cluster)
-        self.expect_passwords(cluster)
 
     def one_down(self, cluster):
         """The node with the longest log is down, so a quorum needs the one that lags."""
@@ -253,12 +319,16 @@ def add_tests(is_long):
     cases += [(fixture, procedure)
               for procedure in (ReleasedDataTest.one_down, ReleasedDataTest.disk_lost)
               for fixture in KILLED + IDLE if is_long or fixture.name in SAMPLE]
+    if not is_long:
+        cases += [(Fixture('', mode, 1, 'new'), ReleasedDataTest.keys_added)
+                  for mode in ('raft', 'ordered')]
     shards = int(os.environ.get('TEST_TOTAL_SHARDS', 1))
     if status := os.environ.get('TEST_SHARD_STATUS_FILE'):
         Path(status).touch()
     for fixture, procedure in cases[int(os.environ.get('TEST_SHARD_INDEX', 0))::shards]:
         def test(self, fixture=fixture, procedure=procedure):
-            cluster = self.enterContext(Reopened(fixture))
+            kind = Handwritten if fixture.state == 'new' else Reopened
+            cluster = self.enterContext(kind(fixture))
             try:
                 procedure(self, cluster)
             except (Exception, SystemExit) as error:

@@ -31,21 +31,11 @@ def prefix_range(prefix: str) -> dict[str, Any]:
     return {'key': encoded(prefix), 'range_end': encoded(prefix[:-1] + chr(ord(prefix[-1]) + 1))}
 
 
-class WithValuesInMemory(Distdb):
-
-    def prepare(self) -> None:
-        super().prepare()
-        entry_format = 2 if self.mode == 'raft' else 3
-        self.config(0).write_text(re.sub('first_entry_format: .*',
-                                         f'first_entry_format: {entry_format}',
-                                         self.config(0).read_text()))
-
-
 class UndoTest(unittest.TestCase):
     servers: Distdb
 
-    def start(self, mode: str = 'raft', nodes: int = 1, kind: type[Distdb] = Distdb) -> None:
-        self.servers = kind(DISTDB, nodes, mode=mode)
+    def start(self, mode: str = 'raft', nodes: int = 1) -> None:
+        self.servers = Distdb(DISTDB, nodes, mode=mode)
         self.enterContext(self.servers)
         self.asked = 0
 
@@ -187,14 +177,15 @@ class UndoTest(unittest.TestCase):
     def test_a_full_node_refuses_writes_until_the_operator_lowers_the_retention(self) -> None:
         for mode in 'raft', 'ordered':
             with self.subTest(mode):
-                self.start(mode, kind=WithValuesInMemory)
+                self.start(mode)
                 self.set_memory_max(32)
                 revision = self.put('a', 'good')
                 self.assertIn('also pass --max_size', self.servers.run(
                     'retention', '--max_age=72h', f'--addr=127.0.0.1:{self.servers.base}').stderr)
                 self.servers.operate('retention', '--max_size=1GiB')
                 self.put('a', 'bad')
-                write = f'SET busy {"v" * 100_000}\n'
+                # Values this short stay in memory.
+                write = 'MSET' + ''.join(f' busy{key} {"v" * 380}' for key in range(250)) + '\n'
                 self.assertIn('lower `distdb retention', self.redis(write * 400))
                 old = self.call('kv/range', key=encoded('a'), revision=revision)
                 self.assertEqual(decoded(old['kvs'][0]['value']), 'good')
@@ -264,9 +255,10 @@ class UndoTest(unittest.TestCase):
 
     def test_what_does_not_fit_is_refused_and_kept_until_it_does(self) -> None:
         for mode in 'raft', 'ordered':
-            self.start(mode, kind=WithValuesInMemory)
+            self.start(mode)
             self.set_memory_max(64)
-            revision = max(self.put(f'a/{number}', 'v' * 100_000) for number in range(360))
+            # Unlike long values, keys are in memory.
+            revision = max(self.put(f'a/{number}' + 'k' * 50_000, 'v') for number in range(360))
             self.delete('a/')
             flags = ('--prefix=a/', f'--to_revision={revision}', '--assume_no_expiry')
             self.assertIn('raise memory_max', self.undo(1, *flags)[1])

@@ -450,12 +450,13 @@ int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
 }
 
 int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
-  // From then on the key that marks it would mean nothing.
+  // Afterwards the key that marks it no longer makes the nodes unready.
   if (const auto marker = client.Get(kRestoreMarkerKey, {.stale = true});
       marker.ok() && marker->has_value() &&
       EntryFormatAt(client) < kEntryFormat4) {
-    return Fail(kExitFailed,
-                "a restore has not finished; repeat it with --force first");
+    std::fprintf(stderr,
+                 "Warning: a restore has not finished, so the data is "
+                 "incomplete; repeat it with --force after the upgrade.\n");
   }
   // The operator's own files are believed before the node.
   const absl::StatusOr<NodeConfig> config =
@@ -468,10 +469,8 @@ int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
       LatestEntryFormat(is_ordered ? Mode::kOrdered : Mode::kRaft);
   const absl::Status status =
       Reconfigure(client, listing, {Verb::kUpgrade, format});
-  if (status.ok()) {
-    std::fprintf(stderr, "The cluster has entry format %u%s.\n", format,
-                 is_ordered ? ", which includes protocol 2" : "");
-  }
+  if (status.ok())
+    std::fprintf(stderr, "The cluster has entry format %u.\n", format);
   return ExitCode(status);
 }
 

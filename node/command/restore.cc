@@ -22,6 +22,7 @@
 #include "core/command.h"
 #include "core/entry_format.h"
 #include "core/etcd/refusals.h"
+#include "core/replica/protocol.h"
 #include "core/store/value_factory.h"
 #include "core/types.h"
 #include "node/backup/page.h"
@@ -169,8 +170,7 @@ class Restorer {
     if (!keys.ok() || *keys > 0) return keys.status();
     report_(
         "Warning: clients are served during this restore; to refuse them it "
-        "needs mode raft or ordered, entry format 4, and permission for all "
-        "keys");
+        "needs mode raft or ordered, and permission for all keys");
     return Mark(Kind::kPut);
   }
 
@@ -510,19 +510,16 @@ absl::StatusOr<Demands> ReadDemands(BackupSource& backup) {
 
 absl::Status CheckDemands(const Demands& demands, const std::string& status) {
   size_t value_bytes_max = 0;
+  uint32_t format = 0;
   if (!absl::SimpleAtoi(ValueInStatus(status, "value_bytes_max"),
                         &value_bytes_max)) {
-    value_bytes_max = kValueBytesMax;  // Earlier releases do not tell it.
-  }
-  uint32_t format = 0;
-  if (!absl::SimpleAtoi(ValueInStatus(status, "entry_format"), &format))
-    format = kFirstEntryFormat;
-  if (HasOrderedLog(status) && format < kEntryFormat2 &&
-      (demands.has_mod_revisions || !demands.users.empty())) {
     return absl::InvalidArgumentError(
-        "this cluster has entry format 1, which supports neither etcd "
-        "snapshots nor users; run `distdb upgrade` first");
+        "the node does not report value_bytes_max; upgrade it to this release");
   }
+  if (HasOrderedLog(status) &&
+      absl::SimpleAtoi(ValueInStatus(status, "entry_format"), &format) &&
+      format < kLatestEntryFormat)
+    return absl::InvalidArgumentError(ReadOnlyUntilUpgrade().message());
   const size_t extra =
       demands.revision > 0 && HasOrderedLog(status) ? kEtcdExtraBytes : 0;
   if (demands.value_bytes > value_bytes_max + extra) {

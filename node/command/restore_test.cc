@@ -20,11 +20,11 @@
 namespace distdb {
 namespace {
 
-TEST(RestoreTest, ANodeOfAnEarlierReleaseTakesTheValuesThatItAlwaysTook) {
-  const char kStatus[] = "4 of 4 nodes up\nnode: 1\nmode: bracha\n";
-  EXPECT_TRUE(CheckDemands({.value_bytes = 1024 * 1024}, kStatus).ok());
-  EXPECT_TRUE(absl::IsInvalidArgument(
-      CheckDemands({.value_bytes = 1024 * 1024 + 1}, kStatus)));
+TEST(RestoreTest, NoValueMayExceedTheLimitThatTheNodeReports) {
+  const char kStatus[] = "up\nmode: bracha\nvalue_bytes_max: 1000\n";
+  EXPECT_TRUE(CheckDemands({.value_bytes = 1000}, kStatus).ok());
+  EXPECT_TRUE(
+      absl::IsInvalidArgument(CheckDemands({.value_bytes = 1001}, kStatus)));
 }
 
 class OnePageBackup final : public BackupSource {

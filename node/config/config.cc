@@ -210,8 +210,10 @@ bool HasEpochs(const NodeConfig& config) {
 absl::Status WhyMembersStay(const NodeConfig& config) {
   if (!HasKeys(config)) {
     return absl::UnimplementedError(
-        "membership cannot change in a cluster without node keys; `distdb "
-        "init` generates them");
+        "membership cannot change in a cluster without node keys: generate one "
+        "for each node with `distdb key FILE`, set key_file and every member's "
+        "public_key in each configuration file, and restart all nodes "
+        "together");
   }
   return absl::UnimplementedError(
       "membership changes need an admin key: generate one with `distdb key "

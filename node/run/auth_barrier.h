@@ -2,7 +2,8 @@
 //
 // A front end checks a request against the users that this node has applied. The node may lag, as
 // after a pause or a partition, and so have missed `auth enable` or a revocation. The write
-// therefore waits for a linearizable read that begins after its arrival.
+// therefore waits for a linearizable read that begins after its arrival. So does any write at a
+// node with an old entry format, which may have missed `distdb upgrade`.
 //
 // Invariant: writes whose reads succeed leave in the order of their arrival.
 

@@ -35,7 +35,7 @@ namespace {
 // A node that shuts down admits queued writes for this long, so it can still answer them.
 constexpr Duration kDrainAdmits = 2 * kSecond;
 
-// Without one, an etcd client is a configured user, or is anonymous in entry format 1.
+// Without one, an etcd client is a configured user, or is anonymous at a node that lags.
 bool HasEtcdAccount(const Command& write) {
   const auto* const transaction = std::get_if<Transaction>(&write);
   return transaction != nullptr &&
@@ -154,16 +154,19 @@ bool ClientBackend::NeedsAuthBarrier(const Request& write) const {
   // A Redis client's writes keep their order.
   if (!service::Service::Owns(write.client) && auth_.HoldsAnyOf(write.client))
     return true;
+  // This node may merely have missed the upgrade.
+  if (local_.replica().AwaitsUpgrade()) return true;
   if (!write.account.has_value()) return false;
   // An account must not push a write over the size limit. Encoding at most doubles its bytes.
-  return status_.Format() < kEntryFormat4 ||
-         2 * (kBatchHeaderBytes + BytesWritten(write.command)) +
-                 EncodedBytes(*write.account) >
-             local_.replica().config().payload_bytes_max;
+  return 2 * (kBatchHeaderBytes + BytesWritten(write.command)) +
+             EncodedBytes(*write.account) >
+         local_.replica().config().payload_bytes_max;
 }
 
 void ClientBackend::PassHeld(Request write, const absl::Status& read) {
   if (!read.ok()) return RefuseHeld(write, read);
+  if (absl::Status format = local_.CheckEntryFormat(); !format.ok())
+    return Refuse(write.client, write.request, std::move(format));
   const std::optional<Account> account = std::exchange(write.account, {});
   if (account.has_value() &&
       !MayWrite(&*account, write.command, store().auth()))

@@ -27,7 +27,6 @@
 #include "node/log/directory.h"
 #include "node/log/open_files.h"
 #include "node/run/disk_watch.h"
-#include "node/status/hazards.h"
 
 namespace distdb {
 namespace {
@@ -252,11 +251,28 @@ void LocalReplica::Turn() {
   if (loop_.now() >= check_hazards_at_) LogHazards();
 }
 
+absl::Status LocalReplica::CheckEntryFormat() const {
+  if (!replica().AwaitsUpgrade()) return absl::OkStatus();
+  if (MayMembersChange(config_)) return ReadOnlyUntilUpgrade();
+  return absl::FailedPreconditionError(absl::StrCat(
+      ReadOnlyUntilUpgrade().message(), "; that is a membership change, and ",
+      WhyMembersStay(config_).message()));
+}
+
+Hazards LocalReplica::FindHazards() const {
+  Hazards hazards = HazardsOf(replica(), memory().Tightest().percent());
+  if (!replica().AwaitsUpgrade() || !HasItsData(replica())) return hazards;
+  // After a restart, the switch may be in the log and not yet known to be committed.
+  const Members& last = *replica().replicator().LastMembers();
+  if (!last.formats.contains(kLatestEntryFormat))
+    hazards.old_format = std::string(CheckEntryFormat().message());
+  return hazards;
+}
+
 void LocalReplica::LogHazards() {
   const Time now = loop_.now();
   check_hazards_at_ = now + kSecond;
-  const auto hazards =
-      HazardsOf(replica(), memory().Tightest().percent()).All();
+  const auto hazards = FindHazards().All();
   for (size_t i = 0; i < hazards.size(); ++i) {
     if (hazards[i].empty() || now < log_hazard_at_[i]) continue;
     log_hazard_at_[i] = now + 600 * kSecond;

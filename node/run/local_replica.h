@@ -44,6 +44,7 @@
 #include "node/run/memory_care.h"
 #include "node/run/space_reclaimer.h"
 #include "node/run/value_prefetcher.h"
+#include "node/status/hazards.h"
 #include "node/tell/narrator.h"
 
 namespace distdb {
@@ -133,6 +134,10 @@ class LocalReplica {
   void Forget(NodeId peer);
   // All but the URL.
   Vitals OwnVitals() const;
+  // OK, or what the operator must do before the cluster takes writes. A node that lags may have
+  // missed the upgrade, so ask after a linearizable read.
+  absl::Status CheckEntryFormat() const;
+  Hazards FindHazards() const;
 
  private:
   absl::Status OpenFounding(bool has_records);
@@ -175,7 +180,7 @@ class LocalReplica {
   bool was_short_ = false;
   Time jumped_at_ = kNever;
   Time check_hazards_at_;
-  std::array<Time, 3> log_hazard_at_;  // As in Hazards::All.
+  std::array<Time, 4> log_hazard_at_;  // As in Hazards::All.
 };
 
 }  // namespace distdb

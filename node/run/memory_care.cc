@@ -150,20 +150,19 @@ void MemoryCare::Turn() {
                                  forced_, "; see `distdb retention`"));
   }
   const Replica& replica = driver_->replica();
+  if (replica.AwaitsUpgrade()) return;
   const Grant* grant = nullptr;
   if (const Grants* const grants = replica.grants()) {
     const auto* const own = GrantOf(*grants, replica.config().self);
     if (own == nullptr) return;
     grant = &own->second;
   }
-  const bool may_compact = grant == nullptr || grant->CoversAll();
-  if (!may_compact && replica.EntryFormat() < kEntryFormat4) return;
   std::optional<etcd::Request> request;
   // The peers ignore the memory of a node on its reserve, too.
   const uint64_t counted = driver_->log().is_on_reserve() ? 0 : used();
   // What the last compaction has left may be enough, once it is freed.
   if (history->first() == history->FirstOf(history->compacted()))
-    request = gate_.Relief(counted, replica.EntryFormat() < kEntryFormat4,
+    request = gate_.Relief(counted,
                            /*has_full_peer=*/!stalled_.empty());
   if (request.has_value()) {
     narrator_->Info(
@@ -172,7 +171,7 @@ void MemoryCare::Turn() {
                      gate_.ShortOfDisk().has_value() || !stalled_.empty()
                          ? " to make room on disk"
                          : " to make room; raise memory_max to keep more"));
-  } else if (may_compact && replica.EntryFormat() >= kEntryFormat2) {
+  } else if (grant == nullptr || grant->CoversAll()) {
     request =
         gate_.DefaultRetention(etcd::RetentionCeiling(grant), disk_bytes_);
   }

@@ -138,7 +138,7 @@ NodeView Reporter::View() const {
   view.memory_used = local_.memory().used();
   view.memory_max = local_.memory().max();
   view.memory_tightest = local_.memory().Tightest();
-  view.hazards = HazardsOf(replica, view.memory_tightest->percent());
+  view.hazards = local_.FindHazards();
   view.timestamps_ahead = TimestampsAhead(replica);
   view.memory_bytes = replica.Memory().Total();
   if (const auto memory_bound = RowOf(view.mode).memory_bound) {

@@ -166,7 +166,7 @@ bool EtcdClient::IsRightRefusal(const service::Request& request,
       sim::EtcdGuarantees::IsSerializable(request))
     return true;
   sim::PlainRevisions model = reference_.revisions();
-  model.SetOrigin(NodeId(), /*configuration=*/nullptr, kLatestEntryFormat);
+  model.SetOrigin(NodeId(), /*configuration=*/nullptr);
   sim::PlainKeys keys = reference_.state().keys;
   const etcd::Answer answer =
       model.Do(*asked, /*position=*/0, /*time=*/0, keys);

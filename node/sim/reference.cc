@@ -3,7 +3,6 @@
 #include <variant>
 
 #include "core/apply/authorize.h"
-#include "core/entry_format.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/permissions.h"
 
@@ -18,8 +17,7 @@ void Reference::Deliver(const Delivery& delivery) {
   // That may have waited for the disk.
   if (delivery.position <= guarantees_.log().position()) return;
   sim::PlainBatch batch{.origin = delivery.instance.origin,
-                        .configuration = delivery.configuration.get(),
-                        .first_entry_format = kLatestEntryFormat};
+                        .configuration = delivery.configuration.get()};
   if (const auto view = DecodeOrderedBatch(payload.bytes()); view.ok()) {
     batch.timestamp = view->timestamp.value();
     if (view->tick.has_value()) {

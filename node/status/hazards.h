@@ -1,5 +1,5 @@
-// Hazards: conditions of modes bracha and broadcast that only an operator can end. The status, the
-// log and errors describe them in the same words.
+// Hazards: conditions that only an operator can end. The status, the log and errors describe them
+// in the same words.
 
 #ifndef DISTDB_NODE_STATUS_HAZARDS_H_
 #define DISTDB_NODE_STATUS_HAZARDS_H_
@@ -19,13 +19,15 @@ struct Hazards {
   std::string last_copy;   // Peers have lost data that this node has.
   std::string tombstones;  // They take memory, and cannot be collected.
   std::string timestamps;  // They are ahead of the clocks.
+  std::string old_format;  // The cluster is read-only until it is upgraded.
 
-  std::array<std::string, 3> All() const {
-    return {last_copy, tombstones, timestamps};
+  std::array<std::string, 4> All() const {
+    return {last_copy, tombstones, timestamps, old_format};
   }
 };
 
-// `memory_percent`: of memory_max, at the member that has the least left.
+// Those of modes bracha and broadcast. `memory_percent`: of memory_max, at the member that has the
+// least left.
 Hazards HazardsOf(const Replica& replica, uint64_t memory_percent);
 
 // How far the timestamps of new writes are ahead of the clocks. 0 in modes with a log order.

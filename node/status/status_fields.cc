@@ -38,9 +38,8 @@ StatusValue Writers(const NodeView& view) {
   if (view.mode != Mode::kOrdered || view.loading.has_value() ||
       view.is_joining)
     return std::nullopt;
-  if (view.entry_format < kEntryFormat3)
-    return "every member, and the leader can end locks early; run `distdb "
-           "upgrade`";
+  if (view.entry_format < kLatestEntryFormat)
+    return "nobody until `distdb upgrade`";
   if (!view.grants.has_value())
     return "every member; `distdb grant` restricts that";
   return view.grants->empty() ? "nobody; see `distdb grant`"

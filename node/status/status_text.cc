@@ -628,7 +628,7 @@ bool IsHealthy(const NodeView& view) {
          !HaveTooManyFailed(view, health) && health.Idle().empty() &&
          !IsMemoryFull(view) && view.keys_corrected == 0 &&
          view.log_damaged == 0 && view.faults.empty() &&
-         view.hazards.last_copy.empty();
+         view.hazards.last_copy.empty() && view.hazards.old_format.empty();
 }
 
 std::string KeysCorrected(uint64_t keys) {
@@ -663,7 +663,8 @@ std::string StatusText(const NodeView& view) {
     absl::StrAppend(&alarms, scarce.empty() ? "" : "; ", scarce);
   }
   for (const std::string& hazard :
-       {view.hazards.tombstones, view.hazards.timestamps})
+       {view.hazards.tombstones, view.hazards.timestamps,
+        view.hazards.old_format})
     absl::StrAppend(&alarms, hazard.empty() ? "" : "; ", hazard);
   return absl::StrCat(Headline(view), ObserversDown(view), WrongClocks(view),
                       OrderedAlarms(view), alarms, "\n", lines.text());

@@ -149,7 +149,7 @@ constexpr std::pair<absl::string_view, bool (*)(const Voter&)> kAttacks[] = {
 bool PlayAttack(absl::string_view name, const Replica& replica,
                 PeerLinks& links) {
   const Voter node{replica, links, replica.config().self};
-  return node.replica.HasProtocol2() &&
+  return node.replica.config().mode == Mode::kOrdered &&
          absl::c_any_of(kAttacks, [&](const auto& each) {
            return each.first == name && each.second(node);
          });

@@ -43,17 +43,14 @@ struct PlainBatch {
   // ReadDelivery sets these; see Delivery.
   NodeId origin;
   const Members* configuration = nullptr;
-  uint32_t first_entry_format = 1;  // Of the cluster.
 };
 
 // Overwrites `batch`, and leaves it with nothing in it where the payload is
 // malformed: such a payload means nothing.
 void ReadBatch(absl::string_view payload, PlainBatch& batch);
 
-inline void ReadDelivery(const Delivery& delivery, uint32_t first_entry_format,
-                         PlainBatch& batch) {
+inline void ReadDelivery(const Delivery& delivery, PlainBatch& batch) {
   ReadBatch(delivery.payload.bytes(), batch);
-  batch.first_entry_format = first_entry_format;
   batch.origin = delivery.instance.origin;
   batch.configuration = delivery.configuration.get();
 }

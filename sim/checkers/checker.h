@@ -41,7 +41,6 @@ struct Population {
   NodeSet first = {};
   // Their old machine restarts beside the new one, and is not observed.
   NodeSet with_old_machine = {};
-  uint32_t first_entry_format = 1;
   bool has_one_log = false;
   bool damages_values = false;
   // Whether enough clocks agree now that this node must grant TTLs, and expire them.

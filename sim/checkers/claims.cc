@@ -39,7 +39,7 @@ bool IsOfLeaders(Property property) {
   }
 }
 
-bool IsOfProtocol2(Property property) {
+bool IsOfGrantsOrTicks(Property property) {
   return property >= Property::kAuthorized &&
          property <= Property::kNotCensored;
 }
@@ -50,8 +50,8 @@ bool IsOfViews(Property property) {
           property <= Property::kSameState) ||
          property == Property::kFetchBound ||
          property == Property::kPeerBudgets ||
-         property == Property::kAuthenticProofs || IsOfProtocol2(property) ||
-         property == Property::kInitialLogBound;
+         property == Property::kAuthenticProofs ||
+         IsOfGrantsOrTicks(property) || property == Property::kInitialLogBound;
 }
 
 bool IsOfEtcd(Property property) {
@@ -137,7 +137,6 @@ PropertySet CheckedProperties(const Plan& plan) {
         Claims(plan, property) && property != Property::kNondeterminism &&
         (!IsOfEtcd(property) || plan.etcd_clients != 0) &&
         (!IsOfMembers(property) || HasChanges(plan)) &&
-        (!IsOfProtocol2(property) || LastRoster(plan).is_upgraded) &&
         (property != Property::kWithinQuota ||
          !LastRoster(plan).grants.empty()) &&
         (property != Property::kNoEarlyExpiry || HasTrueClocks(plan)) &&

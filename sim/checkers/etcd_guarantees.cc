@@ -164,7 +164,7 @@ const std::vector<PlainRevisions::Event>& EtcdGuarantees::EventsAt(
 void EtcdGuarantees::Deliver(Time at, const Delivery& delivery) {
   if (delivery.position <= log_.position()) return;
   PlainBatch batch;
-  ReadDelivery(delivery, first_entry_format_, batch);
+  ReadDelivery(delivery, batch);
   Deliver(at, delivery.position, batch);
 }
 
@@ -439,7 +439,7 @@ void EtcdGuarantees::Fail(Time at, const Call& call,
       status == service::PermissionDenied())
     Report(Property::kEtcdPermissions, at, call.node,
            "denies a user a key that was granted before");
-  if (call.needs_history && absl::IsUnimplemented(status) &&
+  if (absl::IsUnimplemented(status) &&
       !std::holds_alternative<etcd::ChangeAuth>(call.request))
     Report(Property::kEtcdProgress, at, call.node,
            absl::StrCat("refuses a request that all members support: ",

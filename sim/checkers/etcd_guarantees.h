@@ -36,9 +36,8 @@ class EtcdGuarantees {
   struct Call {
     NodeId node;
     service::Request request;
-    bool is_intruder = false;    // Its user lacks a right that it needs.
-    bool needs_history = false;  // The cluster cannot have an earlier release.
-    bool is_local = false;       // Serializable, at a node that has a history.
+    bool is_intruder = false;  // Its user lacks a right that it needs.
+    bool is_local = false;     // Serializable, at a node that has a history.
     bool is_permitted =
         false;  // Its user has just the rights that it needs, or more.
     // Of a replicated user whose permission has been acknowledged. An intruder has then lost the
@@ -63,11 +62,8 @@ class EtcdGuarantees {
 
   // `trusts_time`: whether EtcdLeases is checked. Today a Byzantine leader, or a
   // clock that steps, can shorten a lease.
-  EtcdGuarantees(Verdict* verdict, bool trusts_time,
-                 uint32_t first_entry_format = 1)
-      : verdict_(*verdict),
-        trusts_time_(trusts_time),
-        first_entry_format_(first_entry_format) {}
+  EtcdGuarantees(Verdict* verdict, bool trusts_time)
+      : verdict_(*verdict), trusts_time_(trusts_time) {}
 
   // Of any replica, before its service hears of it.
   void Deliver(Time at, const Delivery& delivery);
@@ -124,7 +120,6 @@ class EtcdGuarantees {
 
   Verdict& verdict_;
   const bool trusts_time_;
-  const uint32_t first_entry_format_;
   bool has_grants_ = false;  // At some node.
   ReferenceStore log_;
   Revision floor_ = 0;

@@ -74,7 +74,7 @@ void HeldMemory::OnState(Time at, NodeId id, const Event& event,
       std::min(config.window * payload, config.window_bytes_max + payload);
   // A tick has a place of its own.
   Expect(at, id, "open_payloads", use.open_payloads,
-         window + (replica.HasProtocol2() ? payload : 0));
+         window + (replica.ExpiresByVotes() ? payload : 0));
   Expect(at, id, "waiting_writes", use.waiting_writes,
          config.waiting_bytes_max + config.window * kWaitingBatchBytes +
              window * kWaitingWriteBytes);

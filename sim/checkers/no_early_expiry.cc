@@ -41,7 +41,7 @@ void NoEarlyExpiry::OnStep(Time at, NodeId node, const Event& event,
       continue;
     // A Byzantine member that may write a key may also stamp it as it likes.
     PlainBatch batch;
-    ReadDelivery(delivery, population().first_entry_format, batch);
+    ReadDelivery(delivery, batch);
     for (const PlainTransaction& each : batch.transactions)
       NoteRequest(Time(-kNever.value()), each.transaction);
   }

@@ -21,8 +21,8 @@ class NoEarlyExpiry final : public Checker {
   // The log's clock may lag by what a message or a restart takes.
   static constexpr Duration kSlack = 250 * kMillisecond;
 
-  // Correct clocks drift apart by `skew_ppm`. In protocol 2 a TTL starts on the origin's clock and
-  // ends on the voters', so it is shorter by the skew that they have reached.
+  // Correct clocks drift apart by `skew_ppm`. In mode ordered a TTL starts on the origin's clock
+  // and ends on the voters', so it is shorter by the skew that they have reached.
   NoEarlyExpiry(const Population& population, Verdict* verdict,
                 int64_t skew_ppm)
       : Checker(population, verdict, kInRequests | kInDeliveries),

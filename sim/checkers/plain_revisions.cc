@@ -334,9 +334,7 @@ class PlainRevisions::Etcd {
 
   // Then a restore may attach the key for that owner.
   bool OwnerCovers(int64_t lease, const std::string& key) const {
-    if (!revisions_.has_format4_ || Owner().empty() ||
-        !revisions_.leases_.contains(lease))
-      return false;
+    if (Owner().empty() || !revisions_.leases_.contains(lease)) return false;
     const Grants& grants = *revisions_.configuration_->grants;
     const auto owner = grants.find(revisions_.leases_.at(lease).owner);
     return owner != grants.end() && PlainCovers(owner->second, key);
@@ -464,8 +462,7 @@ class PlainRevisions::Etcd {
     }
     for (const etcd::LeaseGrant& grant : restore.leases) {
       Lease restored = NewLease(grant.ttl);
-      if (revisions_.has_format4_ && !restored.owner.empty())
-        restored.owner = kPlainUnclaimed;
+      if (!restored.owner.empty()) restored.owner = kPlainUnclaimed;
       revisions_.leases_.insert({grant.id, restored});
     }
     for (const etcd::Restore::Key& each : restore.keys) {

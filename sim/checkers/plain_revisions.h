@@ -91,13 +91,9 @@ class PlainRevisions {
   std::optional<etcd::Refusal> Authorize(const etcd::Account& account,
                                          const etcd::Request& request) const;
 
-  // Protocol 2. The next requests are of this origin; see Delivery::configuration.
-  void SetOrigin(NodeId origin, const Members* configuration,
-                 uint32_t first_entry_format) {
+  // The next requests are of this origin; see Delivery::configuration.
+  void SetOrigin(NodeId origin, const Members* configuration) {
     origin_ = origin;
-    has_format4_ =
-        first_entry_format >= 4 ||
-        (configuration != nullptr && configuration->formats.contains(4));
     configuration_ = configuration;
     if (configuration != nullptr && configuration->grants.has_value()) {
       permitted_.clear();
@@ -132,7 +128,6 @@ class PlainRevisions {
   std::vector<std::string> touched_;
   NodeId origin_;
   const Members* configuration_ = nullptr;
-  bool has_format4_ = false;
 };
 
 }  // namespace distdb::sim

@@ -44,8 +44,7 @@ bool ReferenceStore::ApplyInOrder(uint64_t position, const PlainBatch& batch,
   const auto stamp = static_cast<int64_t>(
       batch.timestamp < kTimestampsEnd.value() ? batch.timestamp / 1'000'000
                                                : 0);
-  revisions_.SetOrigin(batch.origin, batch.configuration,
-                       batch.first_entry_format);
+  revisions_.SetOrigin(batch.origin, batch.configuration);
   if (batch.configuration == nullptr) time_ = std::max(time_, stamp);
   if (batch.configuration != nullptr && batch.quorum > 0) {
     Tick(batch, stamp);

@@ -74,7 +74,7 @@ void TrueHistory::OnState(Time at, NodeId node, const Event&,
                           const Effects& effects, const Replica& replica) {
   for (const Delivery& delivery : effects.delivered) Deliver(delivery);
   NoteLeader(at, node, replica);
-  has_protocol_2_ |= replica.HasProtocol2();
+  expires_by_votes_ = replica.ExpiresByVotes();
   if (log_.revisions().now() == 0 && replica.store().history() == nullptr) {
     return;
   }
@@ -89,7 +89,7 @@ void TrueHistory::OnRecovered(Time, NodeId, const Recovered& recovered) {
 
 void TrueHistory::Deliver(const Delivery& delivery) {
   if (delivery.position <= log_.position()) return;
-  ReadDelivery(delivery, population().first_entry_format, batch_);
+  ReadDelivery(delivery, batch_);
   log_.ApplyInOrder(delivery.position, batch_, existed_, outcomes_);
   if (log_.revisions().now() == 0) return;
   moments_[delivery.position] = MomentOf(log_.revisions());
@@ -182,7 +182,7 @@ void TrueHistory::CheckLeases(Time at, NodeId id, const Effects& effects,
 
 bool TrueHistory::IsSettled() const {
   const auto& leases = log_.revisions().leases();
-  return !has_protocol_2_ ||
+  return !expires_by_votes_ ||
          population().correct.Where(population().can_know_time) !=
              population().correct ||
          std::none_of(leases.begin(), leases.end(), [](const auto& each) {
@@ -194,7 +194,7 @@ void TrueHistory::Finish(Time at) {
   if (!IsSettled() && !population().correct.empty())
     Say(at, *population().correct.begin(),
         "keeps a lease that was not renewed");
-  if (has_protocol_2_) return;
+  if (expires_by_votes_) return;
   for (const NodeId id : population().correct) {
     const Node& node = nodes_[id.value()];
     if (!node.leads.has_value() || !node.overdue.has_value() ||

@@ -7,7 +7,7 @@
 //   ∀ leases l: over for long, and their leader can end them ⇒ l has ended
 //   a leader ends leases only after time enough to keep them alive, and never through the next one
 //   it ends them only once an entry of a later time than their end is decided
-//   in protocol 2 of mode ordered instead: the run goes on until all short leases have ended
+//   in mode ordered instead: the run goes on until all short leases have ended
 //
 // So a client that watches one replica, and goes on at another one at the next revision,
 // hears of each change once and in order.
@@ -74,7 +74,7 @@ class TrueHistory final : public StateChecker {
   std::map<uint64_t, PlainMoment> moments_;  // After which entry.
   std::vector<Node> nodes_;
   Time healed_at_ = kNever;
-  bool has_protocol_2_ = false;
+  bool expires_by_votes_ = false;
   // These keep their memory.
   PlainBatch batch_;
   std::vector<bool> existed_;

@@ -317,7 +317,7 @@ void TrueReplies::Pass(const AskedWrite& write, Place& place) {
 
 void TrueReplies::Deliver(Node& node, const Delivery& delivery, bool is_own,
                           bool ends_transfer) {
-  ReadDelivery(delivery, population().first_entry_format, batch_);
+  ReadDelivery(delivery, batch_);
   outcomes_.clear();
   // The write may take the place of the very key of which that is so.
   const bool was_unsure = is_own && node.store.IsUnsure();

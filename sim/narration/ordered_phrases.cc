@@ -89,7 +89,6 @@ std::string Rest(const Message& message, ValueNames& names) {
       const uint32_t answer = ReadNumbers<ordered::Know>(numbers).answer;
       return answer == ordered::Know::kAsks      ? " (query)"
              : answer == ordered::Know::kIsKnown ? " (known)"
-             : answer == ordered::Know::kWaits   ? " (waiting)"
                                                  : " (unknown)";
     }
     case MessageKind::kPiece: {

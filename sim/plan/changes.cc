@@ -16,13 +16,9 @@ namespace {
 using What = Change::What;
 
 Roster FirstRoster(const Plan& plan) {
-  const uint32_t format = FirstEntryFormat(plan.config);
-  const uint32_t latest = LatestEntryFormat(plan.config.mode);
   return {.voters = MembersOf(plan.config),
-          .is_upgraded =
-              format >= (plan.config.mode == Mode::kOrdered ? kEntryFormat3
-                                                            : kEntryFormat2),
-          .has_latest_format = format >= latest};
+          .has_latest_format = FirstEntryFormat(plan.config) >=
+                               LatestEntryFormat(plan.config.mode)};
 }
 
 // Empty: nothing.
@@ -37,9 +33,8 @@ std::string WhatIsWrong(const Plan& plan, const Roster& roster,
   if (change.what == What::kUpgrade && roster.has_latest_format)
     return "already uses the latest entry format; remove this change";
   if (change.what == What::kGrant) {
-    if (plan.config.mode != Mode::kOrdered || !roster.is_upgraded)
-      return "does not support grants; set `mode: ORDERED`, and either omit "
-             "`entry_format` or UPGRADE first";
+    if (plan.config.mode != Mode::kOrdered)
+      return "does not support grants; set `mode: ORDERED`";
     if (FindGrant(roster.grants, change.name) == change.grant)
       return "already has these grants; remove this change";
     Roster next = roster;
@@ -99,7 +94,7 @@ void Roster::Apply(const Change& change) {
   }
   if (change.what == What::kGrant) grants.erase(change.name);
   if (change.grant.has_value()) grants[change.name] = *change.grant;
-  if (change.what == What::kUpgrade) is_upgraded = has_latest_format = true;
+  if (change.what == What::kUpgrade) has_latest_format = true;
   if (change.BringsMachine()) renewed.Insert(change.node);
   if (change.what == What::kAdd) voters.Insert(change.node);
   if (change.what == What::kObserve) observers.Insert(change.node);

@@ -28,8 +28,6 @@ struct Roster {
   NodeSet observers;
   // They have got a machine that was not there first.
   NodeSet renewed;
-  bool is_upgraded =
-      false;  // To protocol 2 of mode ordered, or the latest format of raft.
   bool has_latest_format = false;
   Grants grants = {};
 

@@ -71,9 +71,7 @@ enum class Attack : uint8_t {
   kPadOneFollower,
   kPadInitialLogs,
   kBloatFetches,
-  kJumpClock,
-  kStopClock,
-  kPatient
+  kPatient = 6
 };
 
 struct Plan {

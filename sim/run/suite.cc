@@ -71,7 +71,6 @@ Population PopulationOf(const Plan& plan, World* world) {
       .correct = plan.Correct(),
       .honest = plan.Honest(),
       .first = HasChanges(plan) ? MembersOf(plan.config) : NodeSet(),
-      .first_entry_format = FirstEntryFormat(plan.config),
       .has_one_log =
           plan.config.mode == Mode::kRaft || plan.config.mode == Mode::kOrdered,
       .damages_values = plan.disk.damaged_values_per_mille > 0};
@@ -185,8 +184,8 @@ CheckerSuite::CheckerSuite(const Plan& plan, World* world, Verdict* verdict) {
   }
   if (CheckClaim(plan.config.mode, Property::kNoEarlyExpiry).ok() &&
       HasTrueClocks(plan) && Claims(plan, Property::kNoEarlyExpiry)) {
-    checkers_.push_back(std::make_unique<NoEarlyExpiry>(
-        population, verdict, LastRoster(plan).is_upgraded ? SkewPpm(plan) : 0));
+    checkers_.push_back(
+        std::make_unique<NoEarlyExpiry>(population, verdict, SkewPpm(plan)));
   }
   if (RowOf(plan.config.mode).memory_bound != nullptr &&
       Claims(plan, Property::kMemoryBound)) {
@@ -288,17 +287,13 @@ void CheckerSuite::AddStateCheckers(const Plan& plan, World* world,
                                        UsualLatency(plan));
     });
   }
-  if (LastRoster(plan).is_upgraded) {
-    add_state(Property::kAuthorized, [&] {
-      return std::make_unique<Authorized>(population, verdict);
-    });
-    add_state(Property::kNotCensored, [&] {
-      return std::make_unique<NotCensored>(population, verdict);
-    });
-  }
+  add_state(Property::kAuthorized,
+            [&] { return std::make_unique<Authorized>(population, verdict); });
+  add_state(Property::kNotCensored,
+            [&] { return std::make_unique<NotCensored>(population, verdict); });
   add_state(Property::kLogTime, [&] {
     // Correct clocks are within 6 s of true time (plan/draw_nodes.cc), and the log is
-    // within a second of one of them. Leaders that lie gain five more (core/ordered/times.h).
+    // within a second of one of them. Byzantine nodes may gain five more.
     const bool may_lie = plan.Honest() != NodeSet::FirstN(plan.nodes()) &&
                          RowOf(plan.config.mode).survives_liars;
     return std::make_unique<LogTime>(population, verdict,

@@ -260,8 +260,7 @@ constexpr absl::string_view kWithoutScenario[] = {
     "ordered_votes_for_void_log", "ordered_behind_list",
     "ordered_end_on_one_word", "ordered_change_left_out",
     "ordered_seals_to_listeners", "ordered_old_key_counts",
-    "raft_change_untended", "ordered_locks_outlive_log",
-    "ordered_drops_first_log", "ordered_any_life"};
+    "raft_change_untended", "ordered_locks_outlive_log", "ordered_any_life"};
 
 TEST(PlantedBugTest, EachHasAScenarioThatShowsWhatItBreaks) {
   ASSERT_FALSE(AllMutants().empty()) << MutantNames();

@@ -254,6 +254,15 @@ void CheckByzantineRoles(const Place& place, const Text& action,
   }
 }
 
+// The checkers know no earlier format than the one before the latest.
+bool RunsLatestFormatInTheEnd(const Plan& plan) {
+  const Mode mode = plan.config.mode;
+  if (mode != Mode::kRaft && mode != Mode::kOrdered) return true;
+  return LastRoster(plan).has_latest_format &&
+         FirstEntryFormat(plan.config) >=
+             (mode == Mode::kRaft ? kEntryFormat2 : kEntryFormat3);
+}
+
 // After all actions, as they say who lies and who dies.
 void CheckChanges(const Place& place, const scenario::Scenario& text,
                   Reader& reader) {
@@ -270,6 +279,13 @@ void CheckChanges(const Place& place, const scenario::Scenario& text,
         "action", i,
         absl::StrCat("no `change` introduces the new machine of ",
                      Describe(node), "; add a change with `what: REPLACE`")));
+  }
+  if (reader.ok() && !RunsLatestFormatInTheEnd(plan)) {
+    return reader.Fail(place.Error(
+        "limits",
+        "a cluster of an old `entry_format` is read-only; omit that limit, or "
+        "set it to 2 in RAFT or 3 in ORDERED and add a `change` with `what: "
+        "UPGRADE`"));
   }
   if (!reader.ok() || !HasChanges(plan)) return;
   const auto fail = [&](size_t number, absl::string_view why) {

@@ -131,7 +131,7 @@ std::string Waits::OverdueExpiryOf(NodeId node) const {
   const std::string text =
       absl::StrCat("    it waits for a key to expire: the log's time is ",
                    due - store.time(), " ms short of that, and ");
-  if (!replica.HasProtocol2()) return text + "only the leader advances it\n";
+  if (!replica.ExpiresByVotes()) return text + "only the leader advances it\n";
   const VoterClocks& ticks = store.voter_clocks();
   const NodeSet late = replica.Voters().Where(
       [&](NodeId voter) { return ticks.Of(voter, ticks.configuration) < due; });

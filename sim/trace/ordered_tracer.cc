@@ -27,9 +27,7 @@ std::pair<ordered::View, ordered::Place> SubjectOf(const Message& message) {
 OrderedTracer::OrderedTracer(const Plan& plan, std::string run)
     : run_(std::move(run)),
       quorums_(plan.nodes()),
-      window_(FirstEntryFormat(plan.config) >= kEntryFormat3
-                  ? ordered::Protocol2Window(plan.config, quorums_)
-                  : 0),
+      window_(ordered::Protocol2Window(plan.config, quorums_)),
       faulty_(plan.liars | plan.amnesiacs),
       processes_(static_cast<size_t>(plan.nodes())) {}
 
@@ -207,7 +205,7 @@ std::string OrderedTracer::Text() const {
   JsonObject reset("event", "reset", "run", run_, "mode", "ordered");
   reset.Add("nodes", quorums_.nodes, "faulty", std::move(faulty), "views",
             last_view_);
-  if (window_ > 0) reset.Add("window", window_);
+  reset.Add("window", window_);
   std::string text = reset.Finish() + "\n";
   for (const auto& [node, line] : lines_) {
     if ((node & faulty_).empty()) text += line;

@@ -74,7 +74,7 @@ class OrderedTracer final : public Tracer {
 
   const std::string run_;
   const ordered::Quorums quorums_;
-  const uint64_t window_;  // 0 in protocol 1.
+  const uint64_t window_;
 
   const Replicas* replicas_ = nullptr;
   NodeSet faulty_;

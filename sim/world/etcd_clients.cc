@@ -113,9 +113,6 @@ class Requester : public Connected {
                                        : kSecond};
     user_ = nullptr;
     call_.request = IsEnding() ? etcd::Put{"etcd/last", NewValue()} : Next();
-    const Config& config = cluster_.run.plan.config;
-    call_.needs_history = config.mode == Mode::kOrdered ||
-                          FirstEntryFormat(config) > kFirstEntryFormat;
     call_.is_local = EtcdGuarantees::IsSerializable(call_.request) &&
                      endpoint().HasHistory() &&
                      stream_->part_time <= kMillisecond;

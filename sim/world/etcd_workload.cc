@@ -14,8 +14,7 @@ EtcdWorkload::EtcdWorkload(RunState* run, Nodes* nodes)
     : StateChecker({}, run->verdict),
       nodes_(*nodes),
       cluster_{*run, EtcdGuarantees(run->verdict,
-                                    HasTrueClocks(run->plan, /*error_max=*/0),
-                                    FirstEntryFormat(run->plan.config))},
+                                    HasTrueClocks(run->plan, /*error_max=*/0))},
       clients_(MakeEtcdClients(&cluster_)) {}
 
 void EtcdWorkload::Handle(const Agenda::Entry& entry) {

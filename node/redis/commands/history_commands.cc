@@ -123,17 +123,13 @@ TaskPtr ParseAuthChanges(const CommandArguments& arguments) {
 }
 
 // Null: the arguments name no step.
-TaskPtr ParseStep(const CommandArguments& arguments,
-                  const CommandContext& context) {
+TaskPtr ParseStep(const CommandArguments& arguments) {
   using Kind = etcd::RestoreStep::Kind;
   constexpr absl::string_view kNames[] = {"begin", "abandon", "continue",
                                           "finish"};
   const auto* const name =
       std::ranges::find(kNames, absl::AsciiStrToLower(arguments[1]));
   if (name == std::end(kNames)) return nullptr;
-  if (context.backend->replica().Format() < kEntryFormat4)
-    return MakeError(
-        "ERR this needs entry format 4; run `distdb upgrade` first");
   etcd::RestoreStep step{.kind = static_cast<Kind>(name - kNames)};
   size_t next = kFirst;
   if (step.kind != Kind::kAbandon) {
@@ -194,13 +190,10 @@ bool IsHalfRestored(const Store& store, uint32_t format) {
 
 TaskPtr ParseRestore(CommandArguments& arguments,
                      const CommandContext& context) {
-  if (TaskPtr step = ParseStep(arguments, context)) return step;
+  if (TaskPtr step = ParseStep(arguments)) return step;
   if (arguments.size() == kFirst) return MakeSyntaxError();
   const bool imports = absl::EqualsIgnoreCase(arguments[1], "import");
   if (imports || absl::EqualsIgnoreCase(arguments[1], "auth")) {
-    if (context.backend->replica().Format() < kEntryFormat2)
-      return MakeError(
-          "ERR this needs entry format 2; run `distdb upgrade` first");
     return imports ? ParseImport(arguments, context)
                    : ParseAuthChanges(arguments);
   }
@@ -226,10 +219,6 @@ TaskPtr ParseRestore(CommandArguments& arguments,
 
 TaskPtr ParseRetention(CommandArguments& arguments,
                        const CommandContext& context) {
-  if (context.backend->replica().Format() < kEntryFormat2)
-    return MakeError(
-        "ERR this cluster keeps a fixed 512 MiB of history; run `distdb "
-        "upgrade` first");
   if (arguments.size() == 1) {
     return MakeStoreLookup(
         {}, [backend = context.backend](const StoreView&, std::string& reply) {

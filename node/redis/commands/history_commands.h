@@ -6,12 +6,12 @@
 //   DISTDB.RESTORE LEASES [id seconds]…
 //   DISTDB.RESTORE KEYS [key value lease create_revision version]…
 //
-// With entry format 2, also the keys of an etcd snapshot, and users and roles:
+// Also the keys of an etcd snapshot, and users and roles:
 //
 //   DISTDB.RESTORE IMPORT [key value lease create_revision version mod_revision]…
 //   DISTDB.RESTORE AUTH changes           the Fields of a vector of AuthChange
 //
-// With entry format 4, the steps of a restore into an empty cluster (etcd::RestoreStep):
+// The steps of a restore into an empty cluster (etcd::RestoreStep):
 //
 //   DISTDB.RESTORE BEGIN id [USERS]       with RestoreStep::clears_users
 //   DISTDB.RESTORE CONTINUE id            first in a MULTI, before the restore's own writes

@@ -324,11 +324,13 @@ TEST_F(OrderedMembersTest, EachEarlierEntryFormatIsUpgraded) {
     last = first;
     for (int id = 1; id <= 4; ++id) ASSERT_TRUE(AwaitAll(id));
     ASSERT_TRUE(AwaitStatus(1, absl::StrCat("\nentry_format: ", format)));
-    ASSERT_EQ(Run({"put", "name", first, Dir()}).exit.code, 0);
+    EXPECT_THAT(Run({"put", "name", "early", Dir()}).err,
+                HasSubstr("read-only until you run `distdb upgrade`"));
     const Finished upgraded = Run({"upgrade", Dir()});
     EXPECT_THAT(upgraded.err, HasSubstr("The cluster has entry format 4"));
     for (int id = 1; id <= 4; ++id)
       EXPECT_TRUE(AwaitStatus(id, "\nentry_format: 4"));
+    ASSERT_EQ(Run({"put", "name", first, Dir()}).exit.code, 0);
     EXPECT_EQ(Run({"get", "name", Dir()}).out, first + "\n");
   }
 }

@@ -117,7 +117,6 @@ void Traitors::WriteIllicitly(NodeId liar) {
   constexpr uint64_t kForms = 80;
   const Traitor& traitor = traitors_.at(liar);
   const Replica& replica = traitor.faces.front().replica();
-  if (!replica.HasProtocol2()) return;
   const About about{.decision = Decision::kIllicitWrite,
                     .occurrence = illicit_writes_++};
   const uint64_t answer = stage_.Choose(about, 16 * kForms);

@@ -41,11 +41,8 @@ constexpr uint64_t kPerMille[] = {0, 200, 400, 700};
 constexpr uint64_t kWays = 420;
 
 // By Attack, from the first after kNone: its trick, and the form of that.
-constexpr std::pair<Trick, uint64_t> kAttacks[] = {{Trick::kPads, 1},
-                                                   {Trick::kPads, 2},
-                                                   {Trick::kFalseAnswers, 3},
-                                                   {Trick::kFalseClock, 1},
-                                                   {Trick::kStopsClock, 1}};
+constexpr std::pair<Trick, uint64_t> kAttacks[] = {
+    {Trick::kPads, 1}, {Trick::kPads, 2}, {Trick::kFalseAnswers, 3}};
 
 // Kind 0: all.
 constexpr MessageKind kWithheld[] = {MessageKind{0},       MessageKind::kOrder,

@@ -58,7 +58,7 @@ std::string Authorized::CheckEntry(const Delivery& delivery) const {
       return "leaves the grant " + name + " to a node that is not a member";
   }
   PlainBatch batch;
-  ReadDelivery(delivery, population().first_entry_format, batch);
+  ReadDelivery(delivery, batch);
   if (!batch.mutations.empty())
     batch.transactions.push_back({0, WritingKeysOf(batch.mutations)});
   bool may =
@@ -123,7 +123,7 @@ void Authorized::OnState(Time at, NodeId node, const Event& event,
   if (!effects.delivered.empty() && replica.grants() != nullptr)
     expect(Property::kWithinQuota, CheckUsage(replica));
   const Request* const request = std::get_if<Request>(&event);
-  if (request != nullptr && replica.HasProtocol2())
+  if (request != nullptr && replica.config().mode == Mode::kOrdered)
     expect(Property::kAuthorized, CheckRefusal(*request, effects, replica));
 }
 

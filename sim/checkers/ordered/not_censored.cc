@@ -112,7 +112,7 @@ void NotCensored::OnState(Time at, NodeId node, const Event& event,
     Seq& applied = applied_[delivery.instance.origin];
     applied = std::max(applied, delivery.instance.seq);
   }
-  if (!population().honest.Contains(node) || !replica.HasProtocol2()) return;
+  if (!population().honest.Contains(node) || !replica.ExpiresByVotes()) return;
   CheckRenewals(at, event, effects, replica);
   const Receive* const received = std::get_if<Receive>(&event);
   if (received != nullptr && received->message.kind == MessageKind::kPropose &&

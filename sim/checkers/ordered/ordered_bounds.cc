@@ -119,8 +119,7 @@ void OrderedBounds::CheckFetch(Time at, const Replica& replica) {
   const bool is_trusted = engine.fetcher().IsTargetTrusted();
   auto& [untrusted_head, untrusted_bytes] = untrusted_[config.self];
   if (draft.items.empty() ||
-      draft.items.back().entry.payload.size() <= entry_bytes_[draft.last()] ||
-      (!is_trusted && !replica.HasProtocol2()))
+      draft.items.back().entry.payload.size() <= entry_bytes_[draft.last()])
     return;
   const size_t held = draft.BytesAfter(0);
   // As in memory_bound.h, a payload counts as the largest one that has been seen.

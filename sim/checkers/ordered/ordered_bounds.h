@@ -3,7 +3,7 @@
 //   MemoryBound      queued entries, seals and votes stay within their limits. Beyond
 //                    what is committed or starts a view, so do the log and a fetch.
 //   FetchBound       a fetch holds no more bytes than the log that it asks for can
-//                    have, plus one window. In protocol 2, a log that only one node names gets
+//                    have, plus one window. A log that only one node names gets
 //                    two windows of the largest entries.
 //   InitialLogBound  the cluster does not halt because a view's initial log is too long
 //                    for a quorum to accept

@@ -81,8 +81,7 @@ const char* OrderedEvidence::CheckVote(Node& node, const Effects& effects,
       ordered::ListOf(node.view) != ordered::ListOf(engine.begun().view);
   if (is_admitted_here && !node.can_vote &&
       (had_session || engine.HadSessionBeforeReadmission()) && !has_switched &&
-      !effects.installed.has_value() &&
-      replica.EntryFormat() >= kEntryFormat4) {
+      !effects.installed.has_value() && !replica.AwaitsUpgrade()) {
     return "loses its vote, although it has kept its disk";
   }
   return nullptr;

@@ -20,7 +20,6 @@ void OrderedWindow::OnState(Time at, NodeId node, const Event&, const Effects&,
       std::max(durable_[node.value()], engine.durable_commit());
   if (ordered::CounterOf(engine.view()) > replica.config().ordered.views)
     fail("advances beyond the last view of its configuration");
-  if (!replica.HasProtocol2()) return;
 
   const ordered::Quorums quorums = engine.notary().quorums;
   const ordered::Index window =

@@ -10,10 +10,6 @@
 
 namespace distdb::sim {
 
-bool PeerBudgets::Process::StartsToLead(const ordered::Inspector& engine) {
-  return !std::exchange(is_leading_, engine.IsLeading()) && is_leading_;
-}
-
 std::string PeerBudgets::Process::CheckTimeout(
     const ordered::Inspector& engine) {
   const bool is_same_view =
@@ -129,16 +125,9 @@ void PeerBudgets::OnState(Time at, NodeId node, const Event& event,
       effects.restored.has_value())
     process = Process();
   const ordered::Inspector engine(replica.replicator());
-  // Before entry format 4 a readmission voids no other request. So a leader also retries one that
-  // it has watched as a follower, and that the other voters are timing. It first does so as its
-  // view starts.
-  const bool starts_view = process.StartsToLead(engine);
-  const bool may_be_stale =
-      replica.EntryFormat() < kEntryFormat4 &&
-      (starts_view || std::holds_alternative<Tick>(event));
   for (const std::string& excess :
        {process.CheckTimeout(engine),
-        may_be_stale ? "" : process.CheckReadmissions(at, effects, engine),
+        process.CheckReadmissions(at, effects, engine),
         process.CheckWaste(effects, replica),
         process.CheckRetention(event, effects, replica)}) {
     if (excess.empty()) continue;

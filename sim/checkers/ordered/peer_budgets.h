@@ -33,7 +33,6 @@ class PeerBudgets final : public StateChecker {
   // Each Check returns what the node has overspent, or nothing.
   class Process {
    public:
-    bool StartsToLead(const ordered::Inspector& engine);
     std::string CheckTimeout(const ordered::Inspector& engine);
     std::string CheckReadmissions(Time at, const Effects& effects,
                                   const ordered::Inspector& engine);
@@ -60,7 +59,6 @@ class PeerBudgets final : public StateChecker {
     uint64_t written_ = 0;
     uint64_t durable_ = 0;
     uint64_t largest_ = 0;
-    bool is_leading_ = false;
     bool is_applying_ = false;
   };
 
