@@ -60,17 +60,15 @@ TEST(Crc32cTest, EqualsTheDefinitionAtEveryLengthAndAlignment) {
       const absl::string_view part =
           absl::string_view(bytes).substr(begin, size);
       EXPECT_EQ(Crc32c(part), SlowCrc32c(part)) << begin << " " << size;
-      EXPECT_EQ(ExtendCrc32cByTables(0, part), SlowCrc32c(part))
-          << begin << " " << size;
     }
   }
 }
 
-TEST(Crc32cTest, EqualsTheTablesOnLongInputs) {
+TEST(Crc32cTest, EqualsTheDefinitionOnLongInputs) {
   std::string bytes;
-  for (uint32_t i = 0; bytes.size() < 2500; ++i) {
+  for (uint32_t i = 0; bytes.size() < 4000; ++i) {
     bytes.push_back(static_cast<char>(i * i * 2654435761u >> 24));
-    ASSERT_EQ(ExtendCrc32c(i, bytes), ExtendCrc32cByTables(i, bytes)) << i;
+    ASSERT_EQ(Crc32c(bytes), SlowCrc32c(bytes)) << i;
   }
 }
 
