@@ -1,5 +1,7 @@
 #include "net/codec/suggest.h"
 
+#include <edlib.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <string>
@@ -21,20 +23,14 @@ constexpr size_t kAbbreviationMin = 3;
 
 // The number of single-letter changes between two words.
 size_t Distance(absl::string_view a, absl::string_view b) {
-  std::vector<size_t> row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    size_t diagonal = row[0];
-    row[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const bool same =
-          absl::ascii_tolower(a[i - 1]) == absl::ascii_tolower(b[j - 1]);
-      const size_t changed = diagonal + (same ? 0 : 1);
-      diagonal = row[j];
-      row[j] = std::min({changed, row[j] + 1, row[j - 1] + 1});
-    }
-  }
-  return row[b.size()];
+  const std::string from = absl::AsciiStrToLower(a);
+  const std::string to = absl::AsciiStrToLower(b);
+  const EdlibAlignResult result =
+      edlibAlign(from.data(), static_cast<int>(from.size()), to.data(),
+                 static_cast<int>(to.size()), edlibDefaultAlignConfig());
+  const auto distance = static_cast<size_t>(result.editDistance);
+  edlibFreeAlignResult(result);
+  return distance;
 }
 
 }  // namespace

@@ -11,6 +11,8 @@ TEST(SuggestTest, TheNearestWordIsASlipOrAnAbbreviation) {
   EXPECT_EQ(Nearest("agree", {"Agreement", "Totality"}), "Agreement");
   EXPECT_EQ(Nearest("sned", {"step", "send"}), "send");
   EXPECT_EQ(Nearest("banana", {"name", "nodes", "mode"}), "");
+  EXPECT_EQ(Nearest("", {"name", "nodes", "mode"}), "");
+  EXPECT_EQ(Nearest("n\u00f6des", {"name", "nodes", "mode"}), "nodes");
 }
 
 }  // namespace
