@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "net/codec/utf8.h"
 
@@ -53,9 +54,9 @@ void JsonWriter::Put(double value) {
 void JsonWriter::Put(absl::string_view text) {
   std::string valid;
   while (!text.empty()) {
-    const CodePoint next = ReadUtf8(text);
-    AppendUtf8(next.bytes == 0 ? 0xfffd : next.value, valid);
-    text.remove_prefix(std::max<size_t>(next.bytes, 1));
+    const size_t bytes = ReadUtf8(text).bytes;
+    absl::StrAppend(&valid, bytes == 0 ? "\ufffd" : text.substr(0, bytes));
+    text.remove_prefix(std::max<size_t>(bytes, 1));
   }
   output_->writer.String(valid.data(),
                          static_cast<rapidjson::SizeType>(valid.size()));

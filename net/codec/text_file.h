@@ -3,11 +3,10 @@
 //
 //   absl::StatusOr<std::string> text = DecodeText("n.textproto", bytes);
 //
-// UTF-8 with a mark, UTF-16 with one, and the line ends of Windows ("\r\n") and
-// of old Macs ("\r") are taken. Every line keeps its number. Nothing is
-// guessed: UTF-16 without a mark, UTF-32 and a NUL are InvalidArgument, one
-// line that names file, line and mend. Bytes that are no UTF-8 stay as they
-// are: in some places they do no harm, and the parser knows which. Pure.
+// RapidJSON detects UTF-8, UTF-16 and UTF-32. Lines may end with "\r\n" or "\r",
+// and each keeps its number. A NUL or an invalid UTF-16 character is
+// InvalidArgument: one line that names file, line and remedy. Invalid UTF-8 is
+// kept, since it does no harm in a comment or a password. Pure.
 
 #ifndef DISTDB_NET_CODEC_TEXT_FILE_H_
 #define DISTDB_NET_CODEC_TEXT_FILE_H_

@@ -45,23 +45,35 @@ TEST(DecodeTextTest, TakesWhatEditorsSave) {
   for (const bool big_endian : {false, true}) {
     EXPECT_EQ(Text(Utf16(u"a: \"é東😀\"\r\nb\r\n", big_endian)), clean);
   }
-  EXPECT_EQ(Text(""), "");
+  EXPECT_EQ(Text(std::string("\xff\xfe\0\0a\0\0\0", 8)), "a") << "UTF-32";
   EXPECT_EQ(Text("\r\n\r\n\r\r"), "\n\n\n\n");
 }
 
+TEST(DecodeTextTest, ReadsFilesOfFewerThanFourBytes) {
+  for (const char* text : {"", "a", "ab", "abc"}) EXPECT_EQ(Text(text), text);
+  for (const char* mark : {"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}) {
+    EXPECT_EQ(Text(mark), "");
+  }
+}
+
+TEST(DecodeTextTest, KeepsInvalidUtf8) {
+  EXPECT_EQ(Text("# f\xfcr\n\xe9"), "# f\xfcr\n\xe9");
+}
+
 TEST(DecodeTextTest, NamesTheLineOfWhatIsNoText) {
-  EXPECT_EQ(Error(absl::string_view("a\r\nb\0\n", 6)),
-            "file:2: unexpected NUL byte, as in a binary file or UTF-16 "
-            "without a byte-order mark; save the file as UTF-8");
-  EXPECT_EQ(Error(absl::string_view("\xff\xfe\0\0a\0\0\0", 8)),
-            "file:1: the file is UTF-32; save the file as UTF-8");
+  const std::string error =
+      "file:2: unexpected NUL byte, as in a binary file; save the file as "
+      "UTF-8";
+  EXPECT_EQ(Error(absl::string_view("a\r\nb\0\n", 6)), error);
+  EXPECT_EQ(Error(absl::string_view("a\r\nb\0", 5)), error);
+  EXPECT_EQ(Error(Utf16(u"a\nb", true) + std::string(2, '\0')), error);
 }
 
 TEST(DecodeTextTest, NamesTheLineOfBrokenUtf16) {
   const std::string good = Utf16(u"a\nb", false);
   const std::string error =
-      "file:2: the file is UTF-16 with an invalid character; save the file as "
-      "UTF-8";
+      "file:2: the file is UTF-16 or UTF-32 with an invalid character; save "
+      "the file as UTF-8";
   EXPECT_EQ(Error(good + "c"), error) << "half a unit";
   EXPECT_EQ(Error(good + "\x3d\xd8"), error) << "half a pair";
   EXPECT_EQ(Error(good + "\x3d\xd8" + std::string("c\0", 2)), error);

@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 
 #include "absl/strings/string_view.h"
 
@@ -19,9 +18,6 @@ struct CodePoint {
 // The character at the start of `bytes`. There is none where they are empty,
 // cut short, longer than needed, a surrogate or beyond U+10FFFF.
 CodePoint ReadUtf8(absl::string_view bytes);
-
-// Requires a value that ReadUtf8 can give.
-void AppendUtf8(uint32_t value, std::string& text);
 
 }  // namespace distdb
 

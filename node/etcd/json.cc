@@ -18,8 +18,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
 #include "core/check.h"
+#include "rapidjson/encodedstream.h"
 #include "rapidjson/error/en.h"
 #include "rapidjson/memorystream.h"
 #include "rapidjson/reader.h"
@@ -119,8 +119,11 @@ absl::StatusOr<Json> ParseJson(absl::string_view text) {
   Json json;
   Builder builder(&json);
   rapidjson::MemoryStream bytes(text.data(), text.size());
+  // It skips a byte-order mark.
+  rapidjson::EncodedInputStream<rapidjson::UTF8<>, rapidjson::MemoryStream>
+      input(bytes);
   rapidjson::Reader reader;
-  const rapidjson::ParseResult result = reader.Parse<kFlags>(bytes, builder);
+  const rapidjson::ParseResult result = reader.Parse<kFlags>(input, builder);
   // It takes a zero byte for the end.
   if (!result.IsError() && bytes.Tell() == text.size()) return json;
   return absl::InvalidArgumentError(absl::StrCat(
@@ -354,8 +357,7 @@ class Printer {
 }  // namespace
 
 absl::Status FromJson(absl::string_view text, Proto& message) {
-  const absl::StatusOr<Json> json =
-      ParseJson(absl::StripPrefix(text, "\xEF\xBB\xBF"));
+  const absl::StatusOr<Json> json = ParseJson(text);
   if (!json.ok()) return json.status();
   if (json->kind != Json::Kind::kObject)
     return absl::InvalidArgumentError("the body is not a JSON object: {…}");

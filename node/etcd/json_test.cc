@@ -37,6 +37,10 @@ TEST(EtcdJsonTest, SaysWhereSomethingIsWrong) {
   EXPECT_THAT(ErrorOf(many + "]"), HasSubstr("100000 values"));
 }
 
+TEST(EtcdJsonTest, SkipsAByteOrderMark) {
+  EXPECT_EQ(ErrorOf("\xef\xbb\xbf{}"), "");
+}
+
 TEST(EtcdJsonTest, ReadsAndWritesWhatProtobufsOwnMappingDoes) {
   namespace util = google::protobuf::util;
   util::JsonParseOptions parse;

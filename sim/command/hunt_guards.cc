@@ -18,12 +18,13 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "absl/strings/strip.h"
+#include "net/codec/text_file.h"
 #include "sim/mutants/registry.h"
 #include "sim/run/run.h"
 #include "sim/run/workers.h"
@@ -103,13 +104,14 @@ using Survivors = std::map<std::string, bool>;
 absl::StatusOr<Survivors> ReadSurvivors(const std::string& path) {
   Survivors survivors;
   if (path.empty()) return survivors;
-  const absl::StatusOr<std::string> text = ReadWholeFile(path);
+  const absl::StatusOr<std::string> bytes = ReadWholeFile(path);
+  if (!bytes.ok()) return bytes.status();
+  const absl::StatusOr<std::string> text = DecodeText(path, *bytes);
   if (!text.ok()) return text.status();
   bool is_left_out = false;
   int number = 0;
   for (absl::string_view line : absl::StrSplit(*text, '\n')) {
     ++number;
-    absl::ConsumePrefix(&line, "\xEF\xBB\xBF");
     line = absl::StripAsciiWhitespace(line);
     const auto is_it = [&](const MutantInfo& guard) {
       return guard.what == line;
