@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -21,10 +20,10 @@ namespace {
 
 using google::protobuf::Descriptor;
 using google::protobuf::EnumDescriptor;
-using google::protobuf::FieldDescriptor;
-using google::protobuf::FileDescriptor;
 
-bool IsWordByte(char byte) { return absl::ascii_isalnum(byte) || byte == '_'; }
+bool IsWordByte(char byte) {
+  return absl::ascii_isalnum(byte) || absl::StrContains("_.+-", byte);
+}
 
 bool IsAscii(char byte) { return static_cast<uint8_t>(byte) < 0x80; }
 
@@ -48,46 +47,59 @@ std::string NoUtf8(char byte) {
       value, value);
 }
 
-void CollectEnumNames(const Descriptor* message, const std::string& field,
-                      std::vector<absl::string_view>& names) {
-  const FieldDescriptor* found = message->FindFieldByName(field);
-  if (found != nullptr && found->enum_type() != nullptr) {
-    const EnumDescriptor* type = found->enum_type();
-    for (int i = 0; i < type->value_count(); ++i) {
-      const absl::string_view name = type->value(i)->name();
-      if (!absl::EndsWith(name, "_UNSPECIFIED")) names.push_back(name);
-    }
-  }
-  for (int i = 0; i < message->nested_type_count(); ++i) {
-    CollectEnumNames(message->nested_type(i), field, names);
-  }
-}
-
 }  // namespace
 
-std::vector<absl::string_view> EnumNames(const FileDescriptor* schema,
-                                         absl::string_view field) {
-  std::vector<absl::string_view> names;
-  for (int i = 0; i < schema->message_type_count(); ++i) {
-    CollectEnumNames(schema->message_type(i), std::string(field), names);
-  }
-  return names;
-}
-
-TextWords::TextWords(const FileDescriptor* schema, std::string* text)
-    : schema_(schema), text_(*text) {
+TextWords::TextWords(const Descriptor* root, std::string* text)
+    : text_(*text), scopes_{{.message = root}} {
   for (size_t at = 0; at < text_.size();) {
     const char byte = text_[at];
     if (byte == '#') {
       at = std::min(text_.find('\n', at), text_.size());
-    } else if (byte == '"' || byte == '\'') {
-      at = PassString(at);
-    } else if (IsWordByte(byte)) {
-      at = PassWord(at);
+    } else if (byte == '"' || byte == '\'' || IsWordByte(byte)) {
+      const size_t end = IsWordByte(byte) ? PassWord(at) : PassString(at);
+      TakeWord(at, end);
+      at = end;
     } else if (!IsAscii(byte)) {
       at = PassForeign(at);
     } else {
+      if (!absl::ascii_isspace(byte)) TakeSymbol(byte);
       ++at;
+    }
+  }
+}
+
+void TextWords::TakeSymbol(char symbol) {
+  is_after_colon_ = symbol == ':';
+  Scope& scope = scopes_.back();
+  if (symbol == '[' || symbol == ']') {
+    scope.is_in_list = symbol == '[';
+  } else if (symbol == '{' || symbol == '<') {
+    scopes_.push_back({.message = scope.field == nullptr
+                                      ? nullptr
+                                      : scope.field->message_type()});
+  } else if ((symbol == '}' || symbol == '>') && scopes_.size() > 1) {
+    scopes_.pop_back();
+  }
+}
+
+void TextWords::TakeWord(size_t at, size_t end) {
+  const absl::string_view word = absl::string_view(text_).substr(at, end - at);
+  Scope& scope = scopes_.back();
+  const bool is_value =
+      std::exchange(is_after_colon_, false) || scope.is_in_list;
+  if (scope.message == nullptr) return;
+  if (!is_value) {
+    // Adjacent strings are one value.
+    if (!IsWordByte(word[0])) return;
+    scope.field = scope.message->FindFieldByName(std::string(word));
+    words_.push_back({at, word, scope.message});
+  } else if (scope.field != nullptr) {
+    words_.push_back({at, word, scope.message, scope.field});
+    const EnumDescriptor* const type = scope.field->enum_type();
+    for (int i = 0; type != nullptr && i < type->value_count(); ++i) {
+      const std::string& name = type->value(i)->name();
+      if (absl::EqualsIgnoreCase(name, word))
+        name.copy(&text_[at], name.size());
     }
   }
 }
@@ -111,24 +123,8 @@ size_t TextWords::PassString(size_t at) {
 }
 
 size_t TextWords::PassWord(size_t at) {
-  const std::string word(WordAt(at));
-  const size_t end = at + word.size();
-  words_.push_back(at);
-  const size_t next = text_.find_first_not_of(" \t\n", end);
-  const char follows = next == std::string::npos ? '\0' : text_[next];
-  if (follows == ':') {
-    field_ = word;
-  } else if (follows == '{') {
-    field_.clear();
-  } else if (!field_.empty()) {
-    const auto [known, added] = enum_names_.try_emplace(field_);
-    if (added) known->second = EnumNames(schema_, field_);
-    for (const absl::string_view name : known->second) {
-      if (!absl::EqualsIgnoreCase(name, word)) continue;
-      text_.replace(at, name.size(), name.data(), name.size());
-    }
-  }
-  return end;
+  while (at < text_.size() && IsWordByte(text_[at])) ++at;
+  return at;
 }
 
 size_t TextWords::PassForeign(size_t at) {
@@ -153,22 +149,6 @@ size_t TextWords::PassForeign(size_t at) {
 
 void TextWords::Fail(size_t at, std::string what) {
   if (!problem_.has_value()) problem_ = {at, std::move(what)};
-}
-
-absl::string_view TextWords::WordAt(size_t at) const {
-  size_t end = at;
-  while (end < text_.size() && IsWordByte(text_[end])) ++end;
-  return absl::string_view(text_).substr(at, end - at);
-}
-
-size_t TextWords::FindBack(absl::string_view word, size_t at) const {
-  auto next = std::upper_bound(words_.begin(), words_.end(), at);
-  while (next != words_.begin()) {
-    const absl::string_view found = WordAt(*--next);
-    const bool number = absl::ascii_isdigit(found[0]);
-    if (found == word || (number && absl::EndsWith(found, word))) return *next;
-  }
-  return at;
 }
 
 }  // namespace distdb

@@ -1,5 +1,5 @@
-// TextWords: the words of a textproto outside of its strings and comments, and
-// where each stands; finding them mends what editors and hands do to them.
+// TextWords: the field names and scalar values of a textproto, each with its place and its field.
+// Protobuf's parser reports an unknown name at the token after it, often on the next line.
 
 #ifndef DISTDB_NET_CODEC_TEXT_WORDS_H_
 #define DISTDB_NET_CODEC_TEXT_WORDS_H_
@@ -7,7 +7,6 @@
 #include <google/protobuf/descriptor.h>
 
 #include <cstddef>
-#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,46 +15,56 @@
 
 namespace distdb {
 
-// The names that a field called `field` can have as its value, in any message
-// of the schema; empty where it is no enumeration.
-std::vector<absl::string_view> EnumNames(
-    const google::protobuf::FileDescriptor* schema, absl::string_view field);
-
 // What is wrong in a text, and where.
 struct TextProblem {
   size_t at = 0;
   std::string what;
 };
 
+struct TextWord {
+  size_t at = 0;
+  absl::string_view text;  // A string has its quotation marks.
+  const google::protobuf::Descriptor* message = nullptr;
+  // The field of `message` whose value it is; null: it is a field name.
+  const google::protobuf::FieldDescriptor* value_of = nullptr;
+};
+
 class TextWords {
  public:
-  // Writes the names of enumerations in `text` as `schema` has them, and every
-  // kind of space as ' ': no byte changes its place. `text` outlives this.
-  TextWords(const google::protobuf::FileDescriptor* schema, std::string* text);
+  // Rewrites enum values in `text` in the schema's letter case, and Unicode spaces outside of
+  // strings as ' '. No byte changes its place. `text` outlives this.
+  TextWords(const google::protobuf::Descriptor* root, std::string* text);
 
-  // The first thing that no parser takes: a character outside of strings, or
-  // bytes in one that are no UTF-8. (In comments they do no harm.)
-  const std::optional<TextProblem>& problem() const { return problem_; }
+  // The first other non-ASCII character outside of strings, or invalid UTF-8 in a string.
+  // Comments may hold any bytes.
+  [[nodiscard]] const std::optional<TextProblem>& problem() const {
+    return problem_;
+  }
 
-  // Where the last `word` at or before `at` begins, or the number that it is
-  // the end of, like the "s" of 10s; `at` where there is none.
-  size_t FindBack(absl::string_view word, size_t at) const;
+  // In the order of the text, without the contents of unknown fields.
+  [[nodiscard]] const std::vector<TextWord>& words() const { return words_; }
 
  private:
+  struct Scope {
+    const google::protobuf::Descriptor* message = nullptr;  // Null: unknown.
+    const google::protobuf::FieldDescriptor* field =
+        nullptr;  // The latest one named.
+    bool is_in_list = false;
+  };
+
   // Each passes what begins at `at`, and returns where it ends.
   size_t PassString(size_t at);
   size_t PassWord(size_t at);
   size_t PassForeign(size_t at);
 
+  void TakeSymbol(char symbol);
+  void TakeWord(size_t at, size_t end);
   void Fail(size_t at, std::string what);
-  absl::string_view WordAt(size_t at) const;
 
-  const google::protobuf::FileDescriptor* schema_;
   std::string& text_;
-  std::vector<size_t> words_;  // Where each begins.
-  // The one whose value comes next; empty: none.
-  std::string field_;
-  std::map<std::string, std::vector<absl::string_view>> enum_names_;
+  std::vector<Scope> scopes_;  // The innermost is the last.
+  bool is_after_colon_ = false;
+  std::vector<TextWord> words_;
   std::optional<TextProblem> problem_;
 };
 

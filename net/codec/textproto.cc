@@ -5,8 +5,8 @@
 #include <google/protobuf/message.h>
 #include <google/protobuf/text_format.h>
 
-#include <algorithm>
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,12 +14,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
@@ -32,7 +30,6 @@ namespace {
 
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
-using google::protobuf::FileDescriptor;
 
 // The parser's columns count a tab as the way to the next multiple of this.
 constexpr int kTab = 8;
@@ -85,44 +82,13 @@ class FirstError : public google::protobuf::io::ErrorCollector {
   std::optional<TextProblem> error_;
 };
 
-// The text between the `n`-th pair of double quotes, from 0; or nothing.
-std::string Quoted(const std::string& text, size_t n) {
-  const std::vector<std::string> parts = absl::StrSplit(text, '"');
-  const size_t index = 2 * n + 1;
-  return index < parts.size() ? parts[index] : "";
-}
-
-const FieldDescriptor* FindField(const Descriptor* message,
-                                 const std::string& name) {
-  const FieldDescriptor* found = message->FindFieldByName(name);
-  for (int i = 0; found == nullptr && i < message->nested_type_count(); ++i) {
-    found = FindField(message->nested_type(i), name);
+std::vector<absl::string_view> EnumNames(const FieldDescriptor& field) {
+  std::vector<absl::string_view> names;
+  for (int i = 0; i < field.enum_type()->value_count(); ++i) {
+    const absl::string_view name = field.enum_type()->value(i)->name();
+    if (!absl::EndsWith(name, "_UNSPECIFIED")) names.push_back(name);
   }
-  return found;
-}
-
-// The field with this name, of any message of the schema, or null.
-const FieldDescriptor* FindField(const FileDescriptor* schema,
-                                 const std::string& name) {
-  const FieldDescriptor* found = nullptr;
-  for (int i = 0; found == nullptr && i < schema->message_type_count(); ++i) {
-    found = FindField(schema->message_type(i), name);
-  }
-  return found;
-}
-
-bool IsValueByte(char byte) {
-  return absl::ascii_isalnum(byte) || absl::StrContains("_.+-", byte);
-}
-
-// As it is typed, with its quotation marks.
-absl::string_view ValueAt(absl::string_view text, size_t at) {
-  size_t end = at;
-  if (at < text.size() && (text[at] == '"' || text[at] == '\'')) {
-    end = std::min(text.find(text[at], at + 1), text.size() - 1) + 1;
-  }
-  while (end < text.size() && IsValueByte(text[end])) ++end;
-  return text.substr(at, end - at);
+  return names;
 }
 
 std::string WholeNumber(const FieldDescriptor& field, absl::string_view word) {
@@ -145,9 +111,8 @@ std::string Allowed(const FieldDescriptor& field, absl::string_view word) {
     case FieldDescriptor::CPPTYPE_BOOL:
       return "expected true or false";
     case FieldDescriptor::CPPTYPE_ENUM:
-      return absl::StrCat(
-          "expected one of ",
-          absl::StrJoin(EnumNames(field.file(), field.name()), ", "));
+      return absl::StrCat("expected one of ",
+                          absl::StrJoin(EnumNames(field), ", "));
     case FieldDescriptor::CPPTYPE_STRING:
       return absl::StrCat("put it in quotation marks: \"", word, "\"");
     case FieldDescriptor::CPPTYPE_MESSAGE:
@@ -160,61 +125,61 @@ std::string Allowed(const FieldDescriptor& field, absl::string_view word) {
   }
 }
 
-// Where the value at `at` is one that its field does not take, what it takes.
-std::optional<TextProblem> ExplainValue(const FileDescriptor* schema,
-                                        absl::string_view text, size_t at) {
-  while (at > 0 && IsValueByte(text[at - 1])) --at;
-  const absl::string_view value = ValueAt(text, at);
-  absl::string_view before =
-      absl::StripTrailingAsciiWhitespace(absl::StripSuffix(
-          absl::StripTrailingAsciiWhitespace(text.substr(0, at)), "["));
-  if (value.empty() || !absl::ConsumeSuffix(&before, ":")) return std::nullopt;
-  before = absl::StripTrailingAsciiWhitespace(before);
-  size_t begin = before.size();
-  while (begin > 0 && IsValueByte(before[begin - 1])) --begin;
-  const FieldDescriptor* field =
-      FindField(schema, std::string(before.substr(begin)));
-  if (field == nullptr) return std::nullopt;
-  const std::string word = absl::StrReplaceAll(value, {{"\"", ""}, {"'", ""}});
-  return TextProblem{at, absl::StrCat(field->name(), " is ", value, "; ",
-                                      Allowed(*field, word))};
+// Empty if `message` has a field `name`, or skips it.
+std::string CheckName(const Descriptor& message, const std::string& name) {
+  if (message.FindFieldByName(name) != nullptr || message.IsReservedName(name))
+    return "";
+  std::vector<absl::string_view> names;
+  names.reserve(message.field_count());
+  for (int i = 0; i < message.field_count(); ++i) {
+    names.push_back(message.field(i)->name());
+  }
+  const std::string meant = Suggest(name, names);
+  return absl::StrCat("there is no field \"", name, "\" here",
+                      meant.empty() ? absl::StrCat("; ", message.file()->name(),
+                                                   " documents all fields")
+                                    : meant);
 }
 
-// The parser's error in words that say what is allowed.
-TextProblem Explain(const Descriptor* root, absl::string_view text,
-                    const TextWords& words, const TextProblem& error) {
-  const FileDescriptor* schema = root->file();
-  if (absl::StrContains(error.what, "has no field named")) {
-    const std::string word = Quoted(error.what, 1);
-    const size_t at = words.FindBack(word, error.at);
-    std::optional<TextProblem> value = ExplainValue(schema, text, at);
-    if (value.has_value()) return *std::move(value);
-    std::vector<absl::string_view> names;
-    const Descriptor* type =
-        schema->pool()->FindMessageTypeByName(Quoted(error.what, 0));
-    for (int i = 0; type != nullptr && i < type->field_count(); ++i) {
-      names.push_back(type->field(i)->name());
-    }
-    const std::string meant = Suggest(word, names);
-    return {at,
-            absl::StrCat("there is no field \"", word, "\" here",
-                         meant.empty() ? absl::StrCat("; ", schema->name(),
-                                                      " documents all fields")
-                                       : meant)};
+// Empty if `field` takes `value`. Protobuf's own error describes a malformed string.
+std::string CheckValue(const FieldDescriptor& field, const std::string& value) {
+  const bool is_quoted = value[0] == '"' || value[0] == '\'';
+  if (is_quoted && field.cpp_type() == FieldDescriptor::CPPTYPE_STRING)
+    return "";
+  const std::unique_ptr<google::protobuf::Message> scratch(
+      google::protobuf::MessageFactory::generated_factory()
+          ->GetPrototype(field.containing_type())
+          ->New());
+  FirstError unlogged(value);
+  google::protobuf::TextFormat::Parser parser;
+  parser.RecordErrorsTo(&unlogged);
+  if (parser.ParseFieldValueFromString(value, &field, scratch.get()) &&
+      !unlogged.error().has_value()) {
+    return "";
   }
-  if (absl::StrContains(error.what, "Unknown enumeration value")) {
-    const std::string word = Quoted(error.what, 0);
-    const std::string field = Quoted(error.what, 1);
-    return {words.FindBack(word, error.at),
-            absl::StrCat("\"", word, "\" is not a valid ", field,
-                         Suggest(word, EnumNames(schema, field)))};
+  if (!is_quoted && field.enum_type() != nullptr) {
+    return absl::StrCat("\"", value, "\" is not a valid ", field.name(),
+                        Suggest(value, EnumNames(field)));
   }
-  if (absl::EndsWith(error.what, "got: ")) {
-    return {error.at, "unexpected end of file"};
+  return absl::StrCat(
+      field.name(), " is ", value, "; ",
+      Allowed(field, absl::StrReplaceAll(value, {{"\"", ""}, {"'", ""}})));
+}
+
+// The first wrong name or value up to the parser's error, with its remedy; or else that error.
+TextProblem Explain(absl::string_view text, const TextWords& words,
+                    const TextProblem& error) {
+  for (const TextWord& word : words.words()) {
+    if (word.at > error.at) break;
+    const std::string typed(word.text);
+    std::string what = word.value_of == nullptr
+                           ? CheckName(*word.message, typed)
+                           : CheckValue(*word.value_of, typed);
+    if (!what.empty()) return {word.at, std::move(what)};
   }
-  return ExplainValue(schema, text, error.at)
-      .value_or(TextProblem{error.at,
-                            std::string(absl::StripSuffix(error.what, "."))});
+  return {error.at, error.at == text.size()
+                        ? "unexpected end of file"
+                        : std::string(absl::StripSuffix(error.what, "."))};
 }
 
 }  // namespace
@@ -225,8 +190,7 @@ absl::Status ParseTextproto(
     google::protobuf::TextFormat::ParseInfoTree* places) {
   absl::StatusOr<std::string> text = DecodeText(file, bytes);
   if (!text.ok()) return text.status();
-  const Descriptor* root = message->GetDescriptor();
-  const TextWords words(root->file(), &*text);
+  const TextWords words(message->GetDescriptor(), &*text);
   if (words.problem().has_value()) {
     return ErrorAt(file, *text, *words.problem());
   }
@@ -236,7 +200,7 @@ absl::Status ParseTextproto(
   parser.WriteLocationsTo(places);
   if (parser.ParseFromString(*text, message)) return absl::OkStatus();
   return ErrorAt(file, *text,
-                 Explain(root, *text, words,
+                 Explain(*text, words,
                          first.error().value_or(
                              TextProblem{0, "the file cannot be parsed"})));
 }

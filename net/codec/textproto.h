@@ -9,9 +9,8 @@
 // that is wrong is InvalidArgument, one line with the place and what is allowed
 // there:
 //
-//   n.textproto:3:7: "PAXOS" is no mode; it can be BROADCAST, BRACHA
-//   n.textproto:9:21: request_timeout_ms is 10s; give a whole number of
-//   milliseconds: 10000
+//   n.textproto:3:7: "BRACHO" is not a valid mode; did you mean "BRACHA"?
+//   n.textproto:9:9: window is -8; expected a whole number
 //
 // Pure: reads no file.
 

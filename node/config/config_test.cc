@@ -171,6 +171,11 @@ TEST(ConfigTest, SaysWhatAFieldTakes) {
   EXPECT_EQ(ErrorWith("BROADCAST", "\"paxos\""),
             "n.textproto:3:7: mode is \"paxos\"; expected one of BROADCAST, "
             "BRACHA, RAFT, ORDERED");
+  EXPECT_EQ(ErrorWith("window: 8", "members { joins: yes\n}"),
+            "n.textproto:7:18: joins is yes; expected true or false");
+  EXPECT_EQ(
+      ErrorWith("window: 8", "members: [{ id: 3 }, < di: 4 >]"),
+      "n.textproto:7:24: there is no field \"di\" here; did you mean \"id\"?");
   EXPECT_EQ(ErrorWith("window: 8", "members: 5"),
             "n.textproto:7:10: members is 5; expected its fields, as { … }");
   EXPECT_EQ(ErrorWith("window: 8", "colour: 5"),
