@@ -245,7 +245,6 @@ TEST(DemoTest, AQuoteWithoutItsEndIsAnError) {
   EXPECT_THAT(demo.err, HasSubstr("line 2: unterminated quote at 'a value;"));
 }
 
-// What a person sees at the prompt, who types on a terminal.
 // A demo at a terminal.
 class TypingTest : public ::testing::Test {
  protected:
@@ -254,10 +253,10 @@ class TypingTest : public ::testing::Test {
     ASSERT_EQ(unlockpt(keys_.get()), 0);
     screen_ =
         UniqueFd(open(ptsname(keys_.get()), O_RDWR | O_NOCTTY | O_CLOEXEC));
-    absl::StatusOr<ChildProcess> demo =
-        ChildProcess::Start({"/usr/bin/env", "TERM=xterm", DistdbPath(), "demo",
-                             "--base_port=0", absl::StrCat("--nodes=", nodes)},
-                            {screen_.get(), screen_.get(), screen_.get()});
+    absl::StatusOr<ChildProcess> demo = ChildProcess::Start(
+        {"/usr/bin/env", "TERM=xterm", "LC_ALL=C", DistdbPath(), "demo",
+         "--base_port=0", absl::StrCat("--nodes=", nodes)},
+        {screen_.get(), screen_.get(), screen_.get()});
     ASSERT_TRUE(demo.ok()) << demo.status();
     demo_ = std::make_unique<ChildProcess>(*std::move(demo));
     TypeAndSee("", "distdb> ");
@@ -293,16 +292,36 @@ class TypingTest : public ::testing::Test {
 TEST_F(TypingTest, TheUpKeyGivesTheLastLineAgain) {
   Start(1);
   TypeAndSee("put k v\n", "\n1:1\r\n");
-  TypeAndSee("\x1b[A\n", "distdb> put k v\x1b[K\r\n1:2\r\n");
+  TypeAndSee("\x1b[A\n", "put k v\r\n1:2\r\n");
   TypeAndSee("quit\n", "distdb> quit");
   EXPECT_EQ(demo_->Wait(kTestPatience), kDone);
+  ExpectThatItEchoes();
+}
+
+TEST_F(TypingTest, EditsNonAsciiTextWithAShellsKeysInAnyLocale) {
+  Start(1);
+  // Ctrl-U, Ctrl-W, Backspace, Home, Delete and End.
+  TypeAndSee(
+      "no\x15"
+      "xput k wrong\x17\u00e4\u20ac\x7f\x1b[1~\x1b[3~\x1b[4~z\n",
+      "\n1:1\r\ndistdb> ");
+  TypeAndSee("get\tk\n", "\n\u00e4z\r\ndistdb> ");
+  TypeAndSee("\x04", "");
+  EXPECT_EQ(demo_->Wait(kTestPatience), kDone);
+  ExpectThatItEchoes();
+}
+
+TEST_F(TypingTest, AnInterruptAtThePromptLeavesTheTerminalAsItWas) {
+  Start(1);
+  demo_->Signal(SIGINT);
+  EXPECT_EQ(demo_->Wait(kTestPatience), (ChildExit{128 + SIGINT, 0}));
   ExpectThatItEchoes();
 }
 
 TEST_F(TypingTest, AnInterruptedCommandLeavesTheTerminalAsItWas) {
   Start(4);
   TypeAndSee("kill 2\nkill 3\n", "kill 3");
-  TypeAndSee("put k v\n", "put k v\x1b[K\r\n");
+  TypeAndSee("put k v\n", "distdb> put k v\r\n");
   demo_->Signal(SIGINT);
   EXPECT_EQ(demo_->Wait(kTestPatience), (ChildExit{128 + SIGINT, 0}));
   ExpectThatItEchoes();

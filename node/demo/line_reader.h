@@ -1,41 +1,45 @@
-// LineReader: the lines of standard input. At a terminal a person can edit them, and
-// get earlier ones again with the Up key (line_editor.h).
+// LineReader: the lines of standard input. At a terminal, libedit provides editing and a history.
 //
-// While a line is typed the terminal does not echo. Who ends the process meanwhile
-// calls LeaveTerminal before.
+// The terminal does not echo while a line is typed, so a thread that exits the process meanwhile
+// must call LeaveTerminal first.
 
 #ifndef DISTDB_NODE_DEMO_LINE_READER_H_
 #define DISTDB_NODE_DEMO_LINE_READER_H_
 
+#include <histedit.h>
+
+#include <memory>
 #include <optional>
 #include <string>
-#include <utility>
-
-#include "node/demo/line_editor.h"
 
 namespace distdb {
 
 class LineReader {
  public:
-  // The prompt is shown at a terminal alone, on standard error.
+  // The prompt is shown only at a terminal, on standard error.
   explicit LineReader(std::string prompt);
+  LineReader(const LineReader&) = delete;
+  LineReader& operator=(const LineReader&) = delete;
 
   // Whether a person types.
-  bool is_terminal() const { return is_terminal_; }
+  [[nodiscard]] bool is_terminal() const { return is_terminal_; }
 
-  // Nothing: that was the last one.
+  // Returns nothing at the end of the input.
   std::optional<std::string> Next();
 
-  // Lets it echo again, for good. May be called at any time, from any thread.
+  // Restores the terminal's settings for good. May be called at any time, from any thread.
   static void LeaveTerminal();
 
  private:
+  static const char* PromptOf(EditLine* editor);
   std::optional<std::string> Edit();
 
   const std::string prompt_;
   const bool is_terminal_;
-  LineEditor editor_;
-  std::string typed_;  // And not looked at yet.
+  std::unique_ptr<::History, decltype(&history_end)> history_{nullptr,
+                                                              &history_end};
+  // Null if the terminal does not allow editing.
+  std::unique_ptr<EditLine, decltype(&el_end)> editor_{nullptr, &el_end};
 };
 
 }  // namespace distdb

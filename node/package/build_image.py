@@ -24,6 +24,9 @@ MEDIA_TYPE = 'application/vnd.oci.image.'
 # These are compiled into the programs, so ldd does not list them.
 STATIC_PACKAGES = ('libabsl-dev', 'liblua5.1-0-dev', 'lua-bitop-dev', 'lua-cjson-dev',
                    'rapidjson-dev')
+# For libedit at the prompt of `distdb demo`: a file of each package. `docker run -t` sets
+# TERM=xterm. The licences are those of libc6 and libtinfo6.
+DATA_FILES = {'libc-bin': '/locale/C.utf8/LC_CTYPE', 'ncurses-base': '/terminfo/x/xterm'}
 
 
 @dataclass(frozen=True)
@@ -96,7 +99,10 @@ def system_layer(programs: list[str]) -> Tree:
                 for package in (*packages, *STATIC_PACKAGES)]
     licences += Path('/usr/share/common-licenses').iterdir()
     tree = {library[1:]: Entry(content_of(library), 0o755) for library in libraries}
-    tree |= {str(file)[1:]: Entry(file.read_bytes()) for file in licences}
+    data = [Path(file) for package, end in DATA_FILES.items()
+            for file in output_of('dpkg-query', '--listfiles', package).splitlines()
+            if file.endswith(end)]
+    tree |= {str(file)[1:]: Entry(file.read_bytes()) for file in licences + data}
     # Vulnerability scanners find the libraries' versions by these two.
     tree['etc/os-release'] = Entry(Path('/etc/os-release').read_bytes())
     for package in packages:

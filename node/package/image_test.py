@@ -90,6 +90,10 @@ class ImageTest(unittest.TestCase):
                               for path in re.findall(r'=> (\S+)', listing)}, {True})
             self.assertIn(VERSION, self.load(f'/usr/bin/{name}', '--version'))
 
+    def test_it_has_what_line_editing_needs(self) -> None:
+        self.assertIn('usr/lib/locale/C.utf8/LC_CTYPE', self.entries)
+        self.assertTrue({'lib/terminfo/x/xterm', 'usr/share/terminfo/x/xterm'} & set(self.entries))
+
     def test_each_package_has_its_licence(self) -> None:
         packages = [Path(name).name for name in self.entries if '/status.d/' in name]
         self.assertIn('libc6', packages)
