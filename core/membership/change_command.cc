@@ -102,8 +102,11 @@ uint32_t ChangeCommand::NumberToAdd() const {
 void ChangeCommand::Start() {
   const Verb verb = request_.verb;
   uint32_t& id = request_.number;
-  if ((verb == Verb::kRemove || verb == Verb::kReplace) &&
-      !listing_.members.contains(id)) {
+  // An interrupted removal may have committed.
+  const bool needs_member =
+      verb == Verb::kReplace ||
+      (verb == Verb::kRemove && !unfinished_.contains(id));
+  if (needs_member && !listing_.members.contains(id)) {
     return Fail(
         absl::NotFoundError(absl::StrCat("node ", id, " is not a member")));
   }

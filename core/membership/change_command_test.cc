@@ -56,6 +56,18 @@ TEST(ChangeCommandTest, AnInterruptedAddResumesAndIgnoresANodeThatLags) {
   EXPECT_EQ(command.request().number, 2u);
 }
 
+TEST(ChangeCommandTest, RemovingANonMemberSucceedsOnlyIfItResumesARemoval) {
+  for (const bool resumes : {false, true}) {
+    ChangeCommand command({Verb::kRemove, 2}, "", {{resumes ? 2 : 3, {}}},
+                          kSecond);
+    while (command.step() == Step::kLook)
+      command.HandleListing(ListingWith(3, {"a"}), Time());
+    EXPECT_EQ(command.step(), Step::kDone);
+    EXPECT_EQ(command.result().code(),
+              resumes ? absl::StatusCode::kOk : absl::StatusCode::kNotFound);
+  }
+}
+
 TEST(ChangeCommandTest, ANodeThatLagsDoesNotConfirmARemoval) {
   ChangeCommand command({Verb::kRemove, 2}, "", {}, kSecond);
   command.HandleListing(ListingWith(2, {"a", "b"}), Time());

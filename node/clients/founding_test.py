@@ -340,6 +340,24 @@ class FoundingTest(unittest.TestCase):
                     replaced.setblocking(False)
                     self.assertRaises(BlockingIOError, replaced.accept)
 
+    def test_repeating_a_killed_removal_that_had_committed_finishes_it(self):
+        for mode in ('ordered', 'raft'):
+            with self.subTest(mode), Machines(mode, VOTERS[mode] + 1) as cluster:
+                cluster.found_and_write()
+                before = cluster.folder / 'before'
+                shutil.copytree(cluster.data, before)
+                cluster.operate('members', 'remove', '1')
+                # What a command leaves that was killed after its request.
+                key = re.search(r'public_key: "(.*?)"', cluster.config(1).read_text())[1]
+                (before / 'node-1.leaving').write_text(key + '\n')
+                remove = ('members', 'remove', '1', f'--dir={before}')
+                repeated = cluster.run(*remove)
+                self.assertEqual(repeated.returncode, 0, repeated.stderr)
+                self.assertIn('Node 1 was removed', repeated.stderr)
+                self.assertFalse((before / 'node-1.leaving').exists())
+                self.assertNotIn(key, (before / 'members.current').read_text())
+                self.assertIn('node 1 is not a member', cluster.run(*remove).stderr)
+
     def test_only_a_known_outcome_restores_trust_in_a_machine_whose_removal_was_asked(self):
         for mode in ('ordered', 'raft', 'bracha'):
             with self.subTest(mode), Machines(mode, VOTERS[mode]) as cluster:

@@ -341,6 +341,8 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
   std::map<uint32_t, membership::UnfinishedNode> unfinished;
   if (BringsMachine(verb)) unfinished = UnfinishedNodes(dir);
+  if (verb == Verb::kRemove && HasBegunLeaving(dir, request.number))
+    unfinished.try_emplace(request.number);
   ChangeCommand command(std::move(request), absl::GetFlag(FLAGS_host),
                         std::move(unfinished), kAskAgain);
   DirectoryKeeper keeper(dir);
@@ -401,7 +403,8 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
         command.HandleResult(absl::OkStatus());
         break;
       case Step::kDone:
-        if (retires_machine && command.result().ok()) EndLeaving(dir, id);
+        if (verb == Verb::kReplace && command.result().ok())
+          EndLeaving(dir, id);
         return command.result();
     }
   }
@@ -446,6 +449,8 @@ int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
   // Its machine may never have come.
   DropDraft(dir, id);
   EndAwaiting(dir, id);
+  // Last, so that a command killed before this point can be repeated.
+  EndLeaving(dir, id);
   return kExitDone;
 }
 
@@ -508,12 +513,6 @@ int RunLogCommand(const std::string& dir, const std::string& verb,
   return WithCluster(
       id, [&](DatabaseClient& client, const ClusterListing& listing) -> int {
         if (verb.empty()) return ListMembers(client, dir, listing);
-        if (id != 0 && listing.members.count(id) == 0 && !IsOrderedByFiles()) {
-          // A command that has removed it may have been killed.
-          DirectoryKeeper(dir).Record(listing);
-          return Fail(kExitFailed,
-                      absl::StrCat("node ", id, " is not a member"));
-        }
         if (const absl::Status same = CheckKeys(client, listing, id);
             !same.ok()) {
           return Fail(kExitFailed, same);

@@ -213,6 +213,11 @@ bool BeginLeaving(const std::string& dir, uint32_t id) {
   return true;
 }
 
+bool HasBegunLeaving(const std::string& dir, uint32_t id) {
+  const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
+  return config.ok() && IsLeaving(dir, *config);
+}
+
 void EndLeaving(const std::string& dir, uint32_t id) {
   std::error_code none;
   std::filesystem::remove(LeavingPath(dir, id), none);

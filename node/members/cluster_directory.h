@@ -57,6 +57,8 @@ absl::StatusOr<DirectoryNodes> NodesIn(const std::string& dir);
 // Before each request to remove or replace this node's machine. Returns false if an earlier request
 // may still take effect.
 bool BeginLeaving(const std::string& dir, uint32_t id);
+// Whether a command has begun that, and has not finished.
+bool HasBegunLeaving(const std::string& dir, uint32_t id);
 // Requires that every such request has been refused, or that its effect is in the record.
 void EndLeaving(const std::string& dir, uint32_t id);
 // For an error about a node that is `leaving`: the cause and the remedy.
