@@ -26,7 +26,7 @@ WITHOUT_SCENARIO = {
 }
 
 # No scenario plants the wrong rules of these modules.
-MODULES_WITHOUT_SCENARIO = {'Amnesia', 'EpochBallots', 'EpochLogs', 'Epochs',
+MODULES_WITHOUT_SCENARIO = {'Amnesia', 'EpochBallots', 'EpochLogs', 'Epochs', 'OrderedSpace',
                             'Ordered', 'OrderedDisks', 'OrderedExpiry', 'OrderedGrants',
                             'OrderedMembers', 'OrderedSnapshots', 'OrderedTicks', 'OrderedTimes',
                             'OrderedWindow', 'Raft', 'RaftMembers', 'RaftSessions', 'Transfer'}
