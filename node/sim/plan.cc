@@ -316,7 +316,7 @@ void MakeLoadLight(Settings& draw, Plan& plan) {
                               6 * load.slow_sync_time +
                               3 * load.clump * kSecond / load.capacity;
   const Duration timeout = NodeConfig().request_timeout_ms() * kMillisecond;
-  if (clump_time > timeout / 3 * 2)
+  if (clump_time > timeout / 6 * 5)
     plan.settings["request_timeout_ms"] =
         absl::StrCat(load.deadline / kMillisecond);
 }
