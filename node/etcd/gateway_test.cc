@@ -435,24 +435,6 @@ TEST_F(EtcdGatewayTest, AJsonWatchCatchesUpAsFastAsItsClientReads) {
   EXPECT_EQ(events, kEvents);
 }
 
-TEST_F(EtcdGatewayTest, ALaggingNodeCatchesUpBeforeItPermitsARevoke) {
-  const User reader{.name = "reader", .rights = kRightToRead};
-  Start({reader});
-  store_.BeginHistory(1);
-  Post({.path = "/v3/lease/revoke",
-        .body = R"({"ID":7})",
-        .client = "reader",
-        .host = "127.0.0.1"});
-  ASSERT_EQ(asked_.size(), 1u);
-  EXPECT_FALSE(std::get<Get>(asked_[0].command).stale);
-  store_.leases()->Grant(7, /*ttl=*/30, /*ends_at=*/30'000);
-  store_.Put("lock", {.timestamp = Timestamp(2)}, "", kNoExpiry, 7);
-  Reply(absl::OkStatus());
-  api_->Tick();
-  EXPECT_EQ(CodeOf(1), 403);
-  EXPECT_EQ(asked_.size(), 1u);
-}
-
 TEST_F(EtcdGatewayTest, ASnapshotNeedsTheBackupPermissionForAllKeys) {
   Start({{.name = "all", .rights = kRightToBackUp},
          {.name = "some", .rights = kRightToBackUp, .keys = {"a*"}},

@@ -116,6 +116,7 @@ class NodeComponentTest : public ::testing::Test,
     config.set_cluster_id(1);
     config.set_node_id(1);
     config.set_mode(RAFT);
+    config.set_first_entry_format(kLatestEntryFormat);
     config.set_listen_host("127.0.0.1");
     config.add_members()->set_id(1);
     return config;
