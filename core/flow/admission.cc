@@ -74,8 +74,9 @@ Time Admission::ExpiryOf(const WaitingWrite& write) const {
   const Duration least = std::min(
       latency_ * 5 / 4, std::max(timeout * 3 / 4, window_.allowed_latency()));
   // Under overload some writes are refused anyway, and the others should not miss narrowly.
-  const Duration ample =
-      KnowsCapacity() ? std::min(TimeToCommit(), timeout / 3) : 0;
+  const Duration ample = IsOverloaded(write.request.came)
+                             ? std::min(TimeToCommit(), timeout / 3)
+                             : 0;
   return DeadlineOf(write) - std::max(least, ample);
 }
 
@@ -245,8 +246,10 @@ void Admission::EndRound(Time now) {
   latency_ = timed_->round.latency;
   window_.NoteRound(timed_->round, now);
   timed_.reset();
-  // While the window still grows, its rate says nothing about the capacity.
-  if (!backlog_.has_value() || window_.bytes() > backlog_->window_bytes / 4 * 5)
+  // While the window still grows, its rate says nothing about the capacity. Under overload it only
+  // competes with those of other nodes.
+  if (!backlog_.has_value() ||
+      (!IsOverloaded(now) && window_.bytes() > backlog_->window_bytes / 4 * 5))
     backlog_ = Backlog{.window_bytes = window_.bytes(), .period_start = now};
   const Duration period = now - backlog_->period_start;
   if (period < kRatePeriod) return;
@@ -274,6 +277,11 @@ void Admission::Serve(Lane& lane, Time now) {
       continue;
     }
     WaitingWrite write = queue.Pop();
+    // Its expiry may have come closer since it was queued.
+    if (ExpiryOf(write) <= now) {
+      Shed(lane, write, now);
+      continue;
+    }
     // The timeout at the replica is what remains. 0 would stand for the default.
     write.request.timeout = std::max<Duration>(DeadlineOf(write) - now, 1);
     Admit(lane, std::move(write.request), write.bytes);

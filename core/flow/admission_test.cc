@@ -36,6 +36,7 @@ struct Client {
     int refused = 0;
     int late = 0;
     Duration longest = 0;
+    Duration least_time_left = kTimeout;  // At the admission.
   } tally;
   RequestId last_admitted;
 };
@@ -107,6 +108,8 @@ class AdmissionTest : public ::testing::Test {
                  static_cast<Duration>(client.bytes) * time_per_byte_;
       const Time done = free_at_ + delay;
       client.tally.late += done > now_ + write.timeout ? 1 : 0;
+      client.tally.least_time_left =
+          std::min(client.tally.least_time_left, write.timeout);
       longest_in_flight_ = std::max(longest_in_flight_, done - now_);
       flying_.emplace(done, std::move(write));
     }
@@ -165,8 +168,10 @@ TEST_F(AdmissionTest, ABurstIsServedAtTheCapacityWithAShortQueueInTheCluster) {
     EXPECT_GT(Sum(&Client::Tally::served), 30 * 190);
     EXPECT_EQ(Sum(&Client::Tally::late), 0);
     EXPECT_LT(longest_in_flight_, 2 * kTarget);
-    for (const Client& client : clients_)
+    for (const Client& client : clients_) {
       EXPECT_GT(client.tally.served, 30 * 25);
+      EXPECT_GE(client.tally.least_time_left, 2 * kTarget);
+    }
     EXPECT_TRUE(nodes_[0].IsOverloaded(now_));
 
     OfferAtEachNode(25);
