@@ -170,7 +170,8 @@ std::string CheckValue(const FieldDescriptor& field, const std::string& value) {
 TextProblem Explain(absl::string_view text, const TextWords& words,
                     const TextProblem& error) {
   for (const TextWord& word : words.words()) {
-    if (word.at > error.at) break;
+    // The parser reports an unknown name only at the token after it.
+    if (word.at + (word.value_of == nullptr ? 1 : 0) > error.at) break;
     const std::string typed(word.text);
     std::string what = word.value_of == nullptr
                            ? CheckName(*word.message, typed)

@@ -176,6 +176,8 @@ TEST(ConfigTest, SaysWhatAFieldTakes) {
   EXPECT_EQ(
       ErrorWith("window: 8", "members: [{ id: 3 }, < di: 4 >]"),
       "n.textproto:7:24: there is no field \"di\" here; did you mean \"id\"?");
+  EXPECT_EQ(ErrorWith("window: 8", "window 8"),
+            "n.textproto:7:8: Expected \":\", found \"8\"");
   EXPECT_EQ(ErrorWith("window: 8", "members: 5"),
             "n.textproto:7:10: members is 5; expected its fields, as { … }");
   EXPECT_EQ(ErrorWith("window: 8", "colour: 5"),
