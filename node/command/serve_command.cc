@@ -68,6 +68,12 @@ absl::StatusOr<NodeOptions::Credentials> LoadCredentials(
   if (absl::GetFlag(FLAGS_insecure)) {
     const absl::Status loopback = CheckLoopback(config);
     if (!loopback.ok()) return WithName(path, loopback);
+    if (MayMembersChange(config)) {
+      return WithName(path,
+                      absl::FailedPreconditionError(
+                          "--insecure: in this mode, members that have "
+                          "keys are identified by them; omit --insecure"));
+    }
   } else {
     absl::StatusOr<std::shared_ptr<const TlsContext>> keys =
         LoadLinkKeys(config);

@@ -213,7 +213,7 @@ absl::Status WhyMembersStay(const NodeConfig& config) {
         "membership cannot change in a cluster without node keys: generate one "
         "for each node with `distdb key FILE`, set key_file and every member's "
         "public_key in each configuration file, and restart all nodes "
-        "together");
+        "together, without --insecure");
   }
   return absl::UnimplementedError(
       "membership changes need an admin key: generate one with `distdb key "

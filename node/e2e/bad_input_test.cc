@@ -207,6 +207,13 @@ TEST_F(BadConfigTest, RefusesToTalkInTheClearBeyondThisMachine) {
       "--insecure: listen_host 0.0.0.0 is reachable from other machines");
 }
 
+TEST_F(BadConfigTest, RefusesToTalkInTheClearWhereKeysIdentifyTheMembers) {
+  for (const char* const mode : {"--mode=raft", "--mode=ordered"}) {
+    ExpectRefused({"serve", "--config=" + path(), "--insecure", mode},
+                  "omit --insecure");
+  }
+}
+
 TEST_F(BadConfigTest, NamesTheFlagOfDiscoveryThatIsWrong) {
   const std::string config = "--config=" + path();
   ExpectRefused({"serve", config, "--join=here"},
