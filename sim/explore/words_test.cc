@@ -62,6 +62,10 @@ const Reasons kOnlyInTheSpecification = {
     {"Recoverable", "a lemma behind ChangesEnd"},
     {"Settles", "a part of ChangesEnd"},
     {"Termination", "a part of ChangesEnd"},
+    {"SnapshotsFit", "of a rule for disk space that the code does not follow"},
+    {"FloorIsKept", "of the same rule"},
+    {"NextFits", "of the same rule"},
+    {"SpaceIsFreed", "//node/sim checks it"},
 };
 
 const Reasons kOnlyInTheCode = {
