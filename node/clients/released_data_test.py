@@ -276,10 +276,15 @@ class ReleasedDataTest(unittest.TestCase):
         cluster.start_all()
         self.expect_whole(cluster)
         self.expect_read_only(cluster, 'set admin_key' if cluster.mode == 'ordered' else 'key_file')
+        with self.assertRaisesRegex(OSError, 'no history yet.*distdb upgrade'):
+            cluster.redis(0, 'DISTDB.RETENTION', 'BYTES', str(1 << 20))
         cluster.add_keys()
         cluster.upgrade()
         cluster.write(0, 'upgraded', 'yes')
         self.expect_whole(cluster)
+        # This is all that an interrupted restore has left in the earlier format.
+        cluster.redis(0, 'SET', '__distdb__:restore-in-progress', '')
+        self.assertIn('a restore has not finished', cluster.redis(0, 'DISTDB.STATUS'))
 
     def one_down(self, cluster):
         """The node with the longest log is down, so a quorum needs the one that lags."""

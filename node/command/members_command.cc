@@ -455,13 +455,13 @@ int Remove(DatabaseClient& client, const std::string& dir, uint32_t id,
 }
 
 int Upgrade(DatabaseClient& client, const ClusterListing& listing) {
-  // Afterwards the key that marks it no longer makes the nodes unready.
   if (const auto marker = client.Get(kRestoreMarkerKey, {.stale = true});
       marker.ok() && marker->has_value() &&
       EntryFormatAt(client) < kEntryFormat4) {
     std::fprintf(stderr,
                  "Warning: a restore has not finished, so the data is "
-                 "incomplete; repeat it with --force after the upgrade.\n");
+                 "incomplete; the nodes stay unready until you repeat it "
+                 "with --force.\n");
   }
   // The operator's own files are believed before the node.
   const absl::StatusOr<NodeConfig> config =

@@ -91,7 +91,7 @@ NodeView Reporter::View() const {
   view.mode = replica.config().mode;
   view.unconfirmed_entries = tail_.CountEntries();
   view.is_half_restored =
-      IsHalfRestored(replica.store(), replica.EntryFormat());
+      IsHalfRestored(replica.store(), FirstEntryFormat(replica.config()));
   view.entry_format = replica.EntryFormat();
   view.value_bytes_max = replica.config().value_bytes_max;
   view.now = now;

@@ -183,9 +183,17 @@ bool IsOfRestore(const Command& command, const Store& store, uint32_t format) {
          IsHalfRestored(store, format);
 }
 
-bool IsHalfRestored(const Store& store, uint32_t format) {
-  if (format >= kEntryFormat4) return store.is_restoring();
-  return store.Peek(kRestoreMarkerKey) != nullptr;
+bool IsHalfRestored(const Store& store, uint32_t first_format) {
+  return store.is_restoring() || (first_format < kEntryFormat4 &&
+                                  store.Peek(kRestoreMarkerKey) != nullptr);
+}
+
+std::string HowHistoryBegins(const ReplicaStatus& replica) {
+  return absl::StrCat(
+      replica.Format() < kEntryFormat4 ? "this cluster is read-only until you "
+                                         "run `distdb upgrade`, and then "
+                                       : "",
+      "it begins with the first etcd request, such as `etcdctl get x`");
 }
 
 TaskPtr ParseRestore(CommandArguments& arguments,
@@ -229,8 +237,8 @@ TaskPtr ParseRetention(CommandArguments& arguments,
   // A write would begin it, which costs a cluster that has only Redis clients.
   if (!context.backend->replica().HasHistory())
     return MakeError(
-        "ERR there is no history yet; it begins with the first etcd request, "
-        "such as `etcdctl get x`");
+        absl::StrCat("ERR there is no history yet; ",
+                     HowHistoryBegins(context.backend->replica())));
   etcd::Retain retain;
   for (size_t i = 1; i < arguments.size(); i += 2) {
     const std::optional<int64_t> given = ReadInteger(arguments[i + 1]);

@@ -33,7 +33,10 @@ inline constexpr Duration kRestoreTimeout = 120 * kSecond;
 
 // Whether this write is of a restore into an empty cluster, which has this entry format.
 bool IsOfRestore(const Command& command, const Store& store, uint32_t format);
-bool IsHalfRestored(const Store& store, uint32_t format);
+// A restore that was interrupted in an earlier format has left its marker, also after the upgrade.
+bool IsHalfRestored(const Store& store, uint32_t first_format);
+// For errors that say that there is no history yet.
+std::string HowHistoryBegins(const ReplicaStatus& replica);
 
 // Whether the command repeats the FINISH of the store's last restore. That step may have locked its
 // client out, so the answer needs no authentication, only the secret id.

@@ -24,6 +24,7 @@
 #include "net/resp/reply_writer.h"
 #include "node/api/backend.h"
 #include "node/redis/commands/answers.h"
+#include "node/redis/commands/history_commands.h"
 #include "node/redis/commands/numbers.h"
 
 namespace distdb {
@@ -33,15 +34,17 @@ enum class UndoMode : uint8_t { kPlan, kApply, kQuotas, kTime };
 constexpr absl::string_view kUndoModeNames[] = {"plan", "apply", "quotas",
                                                 "time"};
 
-constexpr absl::string_view kNoHistoryYet =
-    "there is no MVCC history yet, so nothing can be undone; it begins with "
-    "the first etcd request, such as `etcdctl get x`";
+std::string NoHistoryYet(const ReplicaStatus& replica) {
+  return absl::StrCat(
+      "there is no MVCC history yet, so nothing can be undone; ",
+      HowHistoryBegins(replica));
+}
 
 // Empty if the history has both revisions, and now keeps them.
 std::string PinUndoRevisions(const etcd::Undo& undo, const Store& store,
                              Backend& backend) {
   const KeyHistory* const history = store.history();
-  if (history == nullptr) return std::string(kNoHistoryYet);
+  if (history == nullptr) return NoHistoryYet(backend.replica());
   if (const Revision later = std::max(undo.to, undo.from);
       later > history->now()) {
     return absl::StrCat("revision ", later, " is in the future; use one from ",
@@ -67,7 +70,8 @@ void AppendRevisionAt(int64_t time, const Store& store,
                       const ReplicaStatus& replica, std::string& reply) {
   const KeyHistory* const history = store.history();
   if (history == nullptr)
-    return AppendError(absl::StrCat(kBadRevisionError, kNoHistoryYet), reply);
+    return AppendError(absl::StrCat(kBadRevisionError, NoHistoryYet(replica)),
+                       reply);
   const auto [low, high] =
       etcd::RevisionsAt(std::min(time, INT64_MAX / 2) + replica.ExpiriesAhead(),
                         replica.ExpiresByVotes(), store);
