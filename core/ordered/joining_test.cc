@@ -325,9 +325,11 @@ TEST(JoiningTest, NoSingleAttestationMakesTheVotersTakeCheckpoints) {
   int taken = 0;
   CountCheckpoints(cluster, taken);
   for (uint64_t second = 0; second < 100; ++second) {
-    cluster.Inject(3, kEndpoint,
-                   Tell(Vouch{(uint64_t{1} << 50) + second, 1},
-                        cluster.Id(3, 1), Payload("no state")));
+    for (const int victim : {0, kEndpoint}) {
+      cluster.Inject(3, victim,
+                     Tell(Vouch{(uint64_t{1} << 50) + second, 1},
+                          cluster.Id(3, 1), Payload("no state")));
+    }
     cluster.Put(kEndpoint, "k", "v");
     cluster.Run(kSecond);
   }
