@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,7 +24,9 @@ namespace {
 class MGetTask : public MultiGet {
  public:
   explicit MGetTask(std::vector<std::string> keys)
-      : MultiGet(std::move(keys), /*keys_only=*/false), values_(size()) {}
+      : MultiGet(std::move(keys), /*keys_only=*/false) {
+    AppendArrayHeader(size(), text_);
+  }
 
   size_t reply_bytes() const override {
     return std::max(bytes_, MultiGet::reply_bytes());
@@ -32,24 +35,27 @@ class MGetTask : public MultiGet {
  private:
   void Take(uint32_t index, const std::string* found,
             uint64_t /*version*/) override {
-    std::string& value = values_[index];
+    std::string& text = index == next_ ? text_ : early_[index];
+    const size_t before = text.size();
     if (found == nullptr) {
-      AppendNil(protocol(), value);
+      AppendNil(protocol(), text);
     } else {
-      AppendBulk(*found, value);
+      AppendBulk(*found, text);
     }
-    bytes_ += value.size();
+    bytes_ += text.size() - before;
+    next_ += index == next_ ? 1 : 0;
+    for (; !early_.empty() && early_.begin()->first == next_; ++next_)
+      text_ += early_.extract(early_.begin()).mapped();
     if (bytes_ > kReplyBytesMax) {
       Fail(absl::InvalidArgumentError(
           "the reply is too large: request fewer keys"));
     }
   }
-  void Render() override {
-    AppendArrayHeader(values_.size(), reply());
-    for (const std::string& value : values_) reply().append(value);
-  }
+  void Render() override { reply() = std::move(text_); }
 
-  std::vector<std::string> values_;
+  std::string text_;   // The reply so far,
+  uint32_t next_ = 0;  // up to this key.
+  std::map<uint32_t, std::string> early_;
   size_t bytes_ = 0;
 };
 
