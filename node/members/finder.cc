@@ -89,14 +89,16 @@ Finder::Finder(const NodeConfig& config, EventLoop* loop, Narrator* narrator)
     : config_(config),
       loop_(loop),
       narrator_(narrator),
-      path_(AddressFileOf(config)) {}
-
-Finder::~Finder() {
-  if (save_ == TimerId()) return;
-  loop_->Cancel(save_);
-  Save();
-  loop_->Cancel(save_);
-}
+      path_(AddressFileOf(config)),
+      saver_(
+          loop, kSaveInterval, [this] { return PrepareSaving(); },
+          [narrator](const absl::Status& why) {
+            narrator->Error(
+                "address_file",
+                absl::StrCat("cannot save the peer addresses, so this "
+                             "node must rediscover them after a restart: ",
+                             why.message()));
+          }) {}
 
 std::string Finder::PeerAddress(NodeId node, const std::string& dialled) const {
   const AddressRecord* const record = book().Find(node);
@@ -166,27 +168,14 @@ void Finder::OnRecordChanged(NodeId node) {
           {{"peer", uint64_t{id}}});
     }
   }
-  if (save_ != TimerId()) return;
-  // The first at once: a node that is killed then knows where to begin.
-  save_ = loop_->AddTimer(std::max(loop_->now(), saved_ + kSaveInterval),
-                          [this] { Save(); });
+  saver_.NoteChange();
 }
 
-void Finder::Save() {
-  save_ = TimerId();
-  saved_ = loop_->now();
-  const absl::Status saved = WriteAddressFile(
-      path_, book().All(), fixed_digest_.value_or(AddressesDigest(config_)));
-  if (!saved.ok() && !save_failed_) {
-    narrator_->Error("address_file",
-                     absl::StrCat("cannot save the peer addresses, so this "
-                                  "node must rediscover them after a restart: ",
-                                  saved.message()));
-  }
-  save_failed_ = !saved.ok();
-  if (!save_failed_) return;
-  // The disk may have room again, and the next change may be far away.
-  save_ = loop_->AddTimer(saved_ + kSaveInterval, [this] { Save(); });
+SyncThread::Work Finder::PrepareSaving() const {
+  return [path = path_, records = book().All(),
+          digest = fixed_digest_.value_or(AddressesDigest(config_))] {
+    return WriteAddressFile(path, records, digest);
+  };
 }
 
 }  // namespace distdb

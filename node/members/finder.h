@@ -22,6 +22,7 @@
 #include "net/socket.h"
 #include "net/tls/context.h"
 #include "node/config/config.pb.h"
+#include "node/members/background_saver.h"
 #include "node/members/own_addresses.h"
 #include "node/tell/narrator.h"
 
@@ -42,7 +43,6 @@ class Finder : private DiscoveryHost {
       const NodeConfig& config, const OwnAddresses& own,
       std::shared_ptr<const TlsContext> tls, EventLoop* loop, PeerLinks* links,
       Narrator* narrator, std::optional<std::string> fixed_digest = {});
-  ~Finder() override;
 
   Discovery& discovery() { return *discovery_; }
   const AddressBook& book() const { return discovery_->book(); }
@@ -59,7 +59,7 @@ class Finder : private DiscoveryHost {
   void TellIfLost();
   absl::Status UseMulticast();
   void OnRecordChanged(NodeId node) override;
-  void Save();
+  SyncThread::Work PrepareSaving() const;
 
   const NodeConfig& config_;
   EventLoop* loop_;
@@ -67,9 +67,7 @@ class Finder : private DiscoveryHost {
   std::string path_;
   std::optional<std::string> fixed_digest_;
   std::unique_ptr<Discovery> discovery_;
-  TimerId save_;  // None: the file is as it should be.
-  Time saved_;
-  bool save_failed_ = false;
+  BackgroundSaver saver_;  // After what it saves.
 };
 
 }  // namespace distdb

@@ -11,15 +11,22 @@
 
 #include "core/types.h"
 #include "node/config/config.h"
+#include "node/members/background_saver.h"
 #include "node/members/members_file.h"
 
 namespace distdb {
 
 class MemberUrls {
  public:
-  // `config` outlives it, and names the current members.
-  explicit MemberUrls(const NodeConfig* config)
-      : config_(*config), known_(ReadMemberUrls(*config)) {}
+  // Both outlive it. `config` names the current members.
+  MemberUrls(const NodeConfig* config, EventLoop* loop)
+      : config_(*config),
+        known_(ReadMemberUrls(*config)),
+        saver_(loop, kSecond / 2, [this] {
+          return [copy = config_, known = known_] {
+            return WriteMemberUrls(copy, known);
+          };
+        }) {}
 
   // Empty if it is unknown, or another machine has taken the member's place.
   std::string Of(NodeId peer) const {
@@ -32,26 +39,19 @@ class MemberUrls {
     return "";
   }
 
-  // Peers report every second, and the file is written at most twice as often.
-  void Hear(NodeId peer, const std::string& url, Time now) {
+  void Hear(NodeId peer, const std::string& url) {
     const Member* const member = FindMemberOrNull(config_, peer.value() + 1);
-    if (member != nullptr && url != Of(peer)) {
-      std::erase_if(known_, [&](const Member& each) {
-        return each.id() == member->id();
-      });
-      known_.emplace_back(*member).set_client_address(url);
-      is_dirty_ = true;
-    }
-    if (!is_dirty_ || now < write_at_) return;
-    write_at_ = now + kSecond / 2;
-    is_dirty_ = !WriteMemberUrls(config_, known_).ok();
+    if (member == nullptr || url == Of(peer)) return;
+    std::erase_if(
+        known_, [&](const Member& each) { return each.id() == member->id(); });
+    known_.emplace_back(*member).set_client_address(url);
+    saver_.NoteChange();
   }
 
  private:
   const NodeConfig& config_;
   std::vector<Member> known_;
-  bool is_dirty_ = false;
-  Time write_at_;
+  BackgroundSaver saver_;  // After what it saves.
 };
 
 }  // namespace distdb

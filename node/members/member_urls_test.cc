@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
+
 namespace distdb {
 namespace {
 
@@ -10,10 +12,11 @@ TEST(MemberUrlsTest, OutlastARestartButNotTheMachine) {
   config.set_data_dir(::testing::TempDir());
   Member& member = *config.add_members();
   member.set_id(3);
-  MemberUrls(&config).Hear(NodeId(2), "https://c:7201", Time());
-  EXPECT_EQ(MemberUrls(&config).Of(NodeId(2)), "https://c:7201");
+  const std::unique_ptr<EventLoop> loop = *EventLoop::Create();
+  MemberUrls(&config, loop.get()).Hear(NodeId(2), "https://c:7201");
+  EXPECT_EQ(MemberUrls(&config, loop.get()).Of(NodeId(2)), "https://c:7201");
   member.set_public_key("of its replacement");
-  EXPECT_EQ(MemberUrls(&config).Of(NodeId(2)), "");
+  EXPECT_EQ(MemberUrls(&config, loop.get()).Of(NodeId(2)), "");
 }
 
 }  // namespace

@@ -85,7 +85,7 @@ class HttpPort {
   }
   void SetTls(const ClientTls& tls) { http_->SetTls(tls); }
   void NotePeerUrl(NodeId peer, const std::string& url) {
-    urls_.Hear(peer, url, loop_.now());
+    urls_.Hear(peer, url);
   }
   // Logs the address, the first time that it is called.
   void LogAddress();
@@ -141,7 +141,7 @@ class HttpPort {
   std::unique_ptr<EtcdGrpc> etcd_grpc_;
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<History> history_;
-  MemberUrls urls_{&config_};
+  MemberUrls urls_{&config_, &loop_};
   std::vector<Awaited> awaited_;
   std::string url_;
   std::string address_line_;
