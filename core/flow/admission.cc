@@ -68,15 +68,15 @@ Time Admission::DeadlineOf(const WaitingWrite& write) const {
 
 Time Admission::ExpiryOf(const WaitingWrite& write) const {
   if (!write.has_deadline) return DeadlineOf(write);
+  if (!IsOverloaded(write.request.came))
+    return DeadlineOf(write) - window_.baseline();
   const Duration timeout = TimeoutOf(write);
   // With less time than the last write took, it would commit only after its client has left. But
   // one that was very late says little about the next.
   const Duration least = std::min(
       latency_ * 5 / 4, std::max(timeout * 3 / 4, window_.allowed_latency()));
-  // Under overload some writes are refused anyway, and the others should not miss narrowly.
-  const Duration ample = IsOverloaded(write.request.came)
-                             ? std::min(TimeToCommit(), timeout / 3)
-                             : 0;
+  // Some writes are refused anyway, and the others should not miss narrowly.
+  const Duration ample = std::min(TimeToCommit(), timeout / 3);
   return DeadlineOf(write) - std::max(least, ample);
 }
 

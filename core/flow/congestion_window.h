@@ -35,6 +35,7 @@ class CongestionWindow {
                    size_t bytes_max);
 
   size_t bytes() const { return bytes_; }
+  Duration baseline() const;
   Duration allowed_latency() const { return allowed_; }
   // Whether a full window has lately been on time. It then grows until the links have a queue.
   bool KeepsQueue(Time now) const { return now < keeps_queue_until_; }
@@ -45,7 +46,6 @@ class CongestionWindow {
   void NoteRound(const Round& round, Time now);
 
  private:
-  Duration baseline() const;
   size_t IdleBytes() const;
   size_t BytesWithin(Duration time, Round round) const;
   size_t BytesForLargeWrites(const Round& round) const;
