@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "core/check.h"
 
@@ -15,6 +16,12 @@ DescriptorBudget::DescriptorBudget(size_t total) : total_(total) {
   Of(DescriptorUse::kShortHttp).reserve *= 2;
 }
 
+void DescriptorBudget::SetMemoryIsFull(bool is_full) {
+  if (std::exchange(is_memory_full_, is_full) != is_full &&
+      observer_ != nullptr)
+    observer_();
+}
+
 size_t DescriptorBudget::Available(DescriptorUse use) const {
   size_t unused = total_;
   size_t reserved = 0;
@@ -23,7 +30,8 @@ size_t DescriptorBudget::Available(DescriptorUse use) const {
     unused -= account.used;
     reserved += account.UnusedReserve();
   }
-  const size_t shared = unused - std::min(unused, reserved);
+  const size_t shared =
+      is_memory_full_ ? 0 : unused - std::min(unused, reserved);
   return std::min(unused, shared + Of(use).UnusedReserve());
 }
 

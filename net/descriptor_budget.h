@@ -1,7 +1,8 @@
-// DescriptorBudget: the file descriptors that the clients of all ports share.
+// DescriptorBudget: the file descriptors that the clients of all ports share, and the memory of
+// their connections.
 //
 // Each use has a small reserve that the others cannot take, so no kind of client locks out another.
-// The rest goes to whoever asks first.
+// The rest goes to whoever asks first, unless the clients have used up their memory.
 //
 // A refusal is remembered, so that the ports can take descriptors back from stalled clients, and
 // do so only while another client needs one.
@@ -31,12 +32,20 @@ class DescriptorBudget {
    public:
     // `budget` outlives it, and has `count` available.
     Share(DescriptorBudget* budget, DescriptorUse use, size_t count);
-    ~Share() { Set(use_, 0); }
+    ~Share() {
+      budget_.memory_bytes_ -= memory_bytes_;
+      Set(use_, 0);
+    }
     Share(const Share&) = delete;
     Share& operator=(const Share&) = delete;
 
     size_t count() const { return count_; }
     void ShrinkTo(size_t count);
+    // What the connection takes while it is idle.
+    void AddMemory(size_t bytes) {
+      memory_bytes_ += bytes;
+      budget_.memory_bytes_ += bytes;
+    }
     // False: `use` has no room, and the share stays as it is.
     bool TryMoveTo(DescriptorUse use);
     // For a connection that is about to end, or to time out.
@@ -48,8 +57,11 @@ class DescriptorBudget {
     DescriptorBudget& budget_;
     DescriptorUse use_;
     size_t count_ = 0;
+    size_t memory_bytes_ = 0;
   };
 
+  // What a TLS session adds to the memory of a connection.
+  static constexpr size_t kTlsBytes = 20 * 1024;
   // The most that the reserves of the other uses keep from one.
   static constexpr size_t kOtherReservesMax = 512;
 
@@ -58,6 +70,8 @@ class DescriptorBudget {
   DescriptorBudget& operator=(const DescriptorBudget&) = delete;
 
   size_t total() const { return total_; }
+  size_t memory_bytes() const { return memory_bytes_; }
+  void SetMemoryIsFull(bool is_full);
   size_t Available(DescriptorUse use) const;
   size_t ReserveOf(DescriptorUse use) const { return Of(use).reserve; }
 
@@ -68,7 +82,7 @@ class DescriptorBudget {
     return std::exchange(Of(use).demand, 0);
   }
 
-  // Called after each change of a share, and must not change one. Null: nobody is called.
+  // Called after each change of what is available, and must not change a share. Null: nobody is called.
   void SetObserver(std::function<void()> observer) {
     observer_ = std::move(observer);
   }
@@ -88,6 +102,8 @@ class DescriptorBudget {
   }
 
   const size_t total_;
+  size_t memory_bytes_ = 0;
+  bool is_memory_full_ = false;
   std::array<Account, static_cast<size_t>(DescriptorUse::kRedis) + 1> accounts_;
   std::function<void()> observer_;
 };

@@ -51,5 +51,23 @@ TEST(DescriptorBudgetTest, OnlyARefusalDemandsDescriptorsAndOnlyThoseThatHelp) {
   EXPECT_EQ(budget.Available(kShortHttp), budget.ReserveOf(kShortHttp) - 1);
 }
 
+TEST(DescriptorBudgetTest, WithoutMemoryOnlyTheReservesAreAvailable) {
+  DescriptorBudget budget(10'000);
+  int changes = 0;
+  {
+    DescriptorBudget::Share share(&budget, DescriptorUse::kRedis, 1);
+    share.AddMemory(100);
+    EXPECT_EQ(budget.memory_bytes(), 100u);
+  }
+  EXPECT_EQ(budget.memory_bytes(), 0u);
+  budget.SetObserver([&] { ++changes; });
+  budget.SetMemoryIsFull(true);
+  EXPECT_EQ(budget.Available(DescriptorUse::kShortHttp),
+            budget.ReserveOf(DescriptorUse::kShortHttp));
+  budget.SetMemoryIsFull(false);
+  EXPECT_GT(budget.Available(DescriptorUse::kShortHttp), 9'000u);
+  EXPECT_EQ(changes, 2);
+}
+
 }  // namespace
 }  // namespace distdb

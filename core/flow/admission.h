@@ -77,6 +77,9 @@ class Admission {
   size_t queued_writes() const {
     return ordinary_.queue.size() + urgent_.queue.size();
   }
+  size_t queued_bytes() const {
+    return ordinary_.queue.bytes() + urgent_.queue.bytes();
+  }
   size_t window_bytes() const { return window_.bytes(); }
   bool KeepsQueue(Time now) const { return window_.KeepsQueue(now); }
   uint64_t refusals() const { return refusals_; }

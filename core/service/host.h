@@ -59,6 +59,7 @@ class Host {
   // Whether there is memory for another response of more than kSmallBytes.
   static constexpr size_t kSmallBytes = 32 * 1024;
   virtual bool HasRoom() const = 0;
+  virtual bool HasRoomForWatches() const { return true; }
   // Whether a response may take so much more memory. Unless `only_spare`, it would otherwise fail,
   // and may borrow what writes need.
   virtual bool MayBuffer(size_t /*bytes*/, bool /*only_spare*/) const {

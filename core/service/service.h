@@ -114,6 +114,7 @@ class Service {
   bool IsIdle() const {
     return steps_.IsIdle() && gate().IsIdle() && scans_.empty();
   }
+  size_t watch_bytes() const { return watches_.bytes(); }
   bool AwaitsRoom() const {
     return steps_.AwaitsRoom() || scans_.AwaitsRoom() || watches_.AwaitsRoom();
   }

@@ -58,6 +58,12 @@ std::optional<std::vector<uint64_t>> LookUpChanges(const etcd::KeyRange& keys,
   return numbers;
 }
 
+// The index has another copy of the keys.
+size_t MemoryBytes(const CreateWatch& request) {
+  constexpr size_t kWatchBytes = 400;
+  return kWatchBytes + 2 * (request.keys.key.size() + request.keys.end.size());
+}
+
 size_t WireBytes(const WatchEvent& event) {
   const auto of = [](const etcd::KeyValue& kv) {
     return kv.key.size() + kv.value.size();
@@ -132,7 +138,7 @@ void Watches::Create(const StoreView& view, StreamId stream,
   const Revision next =
       start == 0 ? published_ + 1
                  : static_cast<Revision>(std::max<int64_t>(start, 0));
-  if (watches_.size() >= kWatchesMax) {
+  if (watches_.size() >= kWatchesMax || !host_.HasRoomForWatches()) {
     return Refuse(stream, absl::InvalidArgumentError(
                               "etcdserver: too many watches at this node"));
   }
@@ -151,6 +157,7 @@ void Watches::Create(const StoreView& view, StreamId stream,
   const Handle handle = ++last_handle_;
   own.watches[request.id] = handle;
   synced_.Add(handle, request.keys);
+  bytes_ += MemoryBytes(request);
   watches_[handle] = {stream, std::move(request), next, host_.Now()};
   if (next <= published_) Unsync(handle, next);
   PinUnpublished(view);
@@ -235,6 +242,7 @@ void Watches::Remove(Handle handle) {
   if (handle == own.last_served || handle == own.last_served + 1)
     gate_.TakeAwaited(watch.stream);
   own.watches.erase(watch.request.id);
+  bytes_ -= MemoryBytes(watch.request);
   graces_.erase(handle);
   watches_.erase(handle);
 }

@@ -88,6 +88,8 @@ class Watches {
   bool AwaitsRoom() const;
 
   bool empty() const { return watches_.empty(); }
+  // About the memory that they take while they are synced.
+  size_t bytes() const { return bytes_; }
   std::vector<StreamId> Streams() const;
   // Whether `holds` is true for the request of each watch of the stream.
   bool AllOf(StreamId stream,
@@ -181,6 +183,7 @@ class Watches {
   Revision published_ = 0;  // Synced watches have all events up to here.
   Handle last_handle_ = 0;
   std::map<Handle, Watch> watches_;
+  size_t bytes_ = 0;
   std::map<StreamId, Stream> streams_;
   // Each watch is either here or among the unsynced ones of its stream.
   WatchIndex synced_;

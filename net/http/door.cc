@@ -19,6 +19,8 @@
 namespace distdb {
 namespace {
 
+// About what libmicrohttpd or nghttp2 allocates for each.
+constexpr size_t kConnectionBytes = 32 * 1024;
 // What a TLS client begins with: a record of its handshake.
 constexpr char kHandshake = 0x16;
 // And one of HTTP/2: "PRI * HTTP/2.0…".
@@ -159,6 +161,7 @@ void HttpDoor::Guest::Go() {
 
 Next HttpDoor::Guest::HandOver(Connection connection) {
   descriptors_->ShrinkTo(1);
+  descriptors_->AddMemory(kConnectionBytes);
   connection.descriptors = descriptors_;
   door_.hand_on_(std::move(connection));
   return Next::kEnd;
@@ -194,6 +197,7 @@ Next HttpDoor::Guest::Look() {
       std::move(socket_), door_.tls_, /*admits_anonymous=*/true);
   if (!stream.ok()) return Next::kEnd;
   stream_ = *std::move(stream);
+  descriptors_->AddMemory(DescriptorBudget::kTlsBytes);
   return Next::kGoOn;
 }
 
@@ -226,6 +230,7 @@ Next HttpDoor::Guest::ShakeHands() {
   const int held_bytes = kPieceBytes;
   setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &held_bytes, sizeof(held_bytes));
   inside_ = UniqueFd(ends[0]);
+  descriptors_->AddMemory(kConnectionBytes);
   door_.hand_on_({.socket = UniqueFd(ends[1]),
                   .client = stream_->certified_name(),
                   .address = address_,
@@ -355,7 +360,7 @@ void HttpDoor::Update() {
   if (is_full)
     log_(
         "too many HTTP connections and TLS handshakes; new connections are "
-        "queued: raise this node's limit of open files");
+        "queued: raise this node's limit of open files, or memory_max");
   if (is_full) crowded_until_ = loop_.now() + kCrowdedPatience;
   acceptor_->SetFull(is_full);
   if (is_full && drop_timer_ == TimerId())

@@ -120,6 +120,7 @@ class Http2Server final : public HttpReplies {
 
   // The memory of answers that are still being sent. See kLongBacklogBytes.
   size_t unsent_bytes() const { return unsent_bytes_; }
+  size_t partial_bytes() const { return partial_bytes_; }
   // Frees that memory: resets calls of which the client has read nothing for `timeout`, until they
   // add up to `bytes`.
   void ResetStalled(size_t bytes, Duration timeout);

@@ -37,7 +37,7 @@ constexpr unsigned kOneThread = 0;
 constexpr absl::string_view kPortIsFull =
     "too many watches, locks and connections are open, so the request "
     "was not applied: use another node, or raise this node's limit of open "
-    "files";
+    "files, or memory_max";
 
 std::string HeaderOf(MHD_Connection* connection, const char* name) {
   const char* const value =

@@ -120,6 +120,12 @@ absl::StatusOr<std::optional<RequestParser::Arguments>> RequestParser::Next() {
   }
 }
 
+void RequestParser::Refuse(absl::string_view why) {
+  if (missing_ == 0 || !refusal_.ok()) return;
+  refusal_ = absl::OutOfRangeError(why);
+  arguments_ = Arguments();
+}
+
 absl::Status RequestParser::ParseStart(bool& progress) {
   request_bytes_ = 0;
   absl::StatusOr<std::optional<std::string>> line = TakeLine("request");

@@ -69,6 +69,14 @@ class RequestParser {
   absl::StatusOr<std::optional<Arguments>> Next();
 
   size_t buffered_bytes() const { return buffer_.size(); }
+  // The memory of the request that is being read, beside those.
+  size_t argument_bytes() const {
+    if (arguments_.empty()) return 0;
+    return request_bytes_ - length_.value_or(0) +
+           arguments_.capacity() * sizeof(std::string);
+  }
+  // Throws that request away, if it is an array, as one that is too large.
+  void Refuse(absl::string_view why);
   // Whether Next has returned every request of which a byte was appended.
   bool is_between_requests() const { return buffer_.empty() && missing_ == 0; }
   // As of ByteQueue.

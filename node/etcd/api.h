@@ -105,6 +105,7 @@ class EtcdApi : private service::Host {
     // See service::Host.
     std::function<bool()> has_leader;
     std::function<bool()> has_room;
+    std::function<bool()> has_room_for_watches = [] { return true; };
     std::function<bool(size_t bytes, bool only_spare)> may_buffer =
         [](size_t, bool) { return true; };
     std::function<void(absl::string_view)> log = [](absl::string_view) {};
@@ -136,6 +137,11 @@ class EtcdApi : private service::Host {
 
   // For the replica's events, and for health checks.
   service::Service& service() { return service_; }
+  // About what its calls and watches take, also in the transports.
+  size_t MemoryBytes() const {
+    constexpr size_t kCallBytes = 1'400;
+    return streams_.size() * kCallBytes + service_.watch_bytes();
+  }
   // In each iteration of the event loop, and by NextDeadline.
   void Tick();
   Time NextDeadline() const;
@@ -215,6 +221,9 @@ class EtcdApi : private service::Host {
   bool IsShortOfSpace() const override { return backend_.IsShortOfSpace(); }
   bool Prefetch(StreamId id, absl::Span<const Value> values) override;
   bool HasRoom() const override { return options_.has_room(); }
+  bool HasRoomForWatches() const override {
+    return options_.has_room_for_watches();
+  }
   bool MayBuffer(size_t bytes, bool only_spare) const override {
     return options_.may_buffer(bytes, only_spare);
   }

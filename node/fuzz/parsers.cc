@@ -309,6 +309,7 @@ class Answering : public RespServer {
   void StopAccepting() override {}
   bool IsIdle() const override { return true; }
   RespServerStats Stats() const override { return {}; }
+  size_t MemoryBytes() const override { return 0; }
 
  private:
   void Work() {

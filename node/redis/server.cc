@@ -89,6 +89,12 @@ class Server : public RespServer, public Session::Owner {
   void Flush() override;
   ReadGate& gate() override { return reads_.gate(); }
   RespServerStats Stats() const override;
+  size_t MemoryBytes() const override {
+    const size_t tls =
+        options_.tls == nullptr ? 0 : DescriptorBudget::kTlsBytes;
+    return sessions_.size() * (sizeof(Session) + tls) + memory_.all_bytes +
+           memory_.partial_bytes;
+  }
   void StopAccepting() override { acceptor_.reset(); }
   bool IsIdle() const override {
     return std::all_of(sessions_.begin(), sessions_.end(),
@@ -384,7 +390,8 @@ void Server::TellOfRefusals() {
       absl::StrCat(" refused because ", options_.clients_max, " are connected",
                    options_.descriptors == nullptr
                        ? ""
-                       : ", or the limit on open files is reached"));
+                       : ", or the limit on open files or on the clients' "
+                         "memory is reached"));
   add(told_.strangers_closed, stats.strangers_closed,
       " closed before authenticating");
   add(told_.failed_sign_ins, stats.failed_sign_ins,

@@ -50,6 +50,7 @@
 //     is refused (multi.h);
 //   - one that takes nothing of what is unsent for stall_timeout is closed, or
 //     for crowded_stall_timeout if another client was refused for lack of a slot;
+//   - a large request is refused if those that others are sending take all_clients_bytes_max;
 //   - an answer of more than 32 MiB is refused;
 //   - a request beyond the limits in request_parser.h is answered with an error
 //     when all of it has come, and thrown away;
@@ -173,6 +174,8 @@ class RespServer {
   virtual bool IsIdle() const = 0;
 
   virtual RespServerStats Stats() const = 0;
+  // About what its connections, requests and answers take.
+  virtual size_t MemoryBytes() const = 0;
 };
 
 }  // namespace distdb

@@ -65,6 +65,7 @@ Session::~Session() {
   context_.gate->Cancel(id().value());
   memory_->all_bytes -= counted_bytes_;
   memory_->queued_bytes -= counted_queued_;
+  memory_->partial_bytes -= counted_partial_;
   memory_->discarded.Add(std::move(backlog_));
   if (!started_) return;
   loop_->Cancel(pump_timer_);
@@ -538,6 +539,16 @@ bool Session::MayRead() const {
 }
 
 void Session::Update() {
+  constexpr size_t kSmallRequestBytes = 64 * 1024;
+  if (parser_.argument_bytes() + parser_.buffered_bytes() >
+          kSmallRequestBytes &&
+      memory_->partial_bytes - counted_partial_ > memory_->all_bytes_max) {
+    parser_.Refuse(
+        "other clients are sending too many large requests, so this one was "
+        "not applied; retry, or split it");
+  }
+  const size_t partial = parser_.argument_bytes();
+  memory_->partial_bytes += partial - std::exchange(counted_partial_, partial);
   const size_t queued = connection_.queued_bytes();
   memory_->queued_bytes += queued - counted_queued_;
   counted_queued_ = queued;

@@ -91,7 +91,8 @@ struct SessionMemory {
   size_t session_bytes_max = 0;
   size_t all_bytes_max = 0;
   size_t all_bytes = 0;
-  size_t queued_bytes = 0;  // Of these, for transactions.
+  size_t queued_bytes = 0;   // Of these, for transactions.
+  size_t partial_bytes = 0;  // Of requests that have not arrived whole.
   DiscardedBacklogs discarded;
 };
 
@@ -231,7 +232,8 @@ class Session : public FdHandler {
   EventLoop* loop_;
   Owner* owner_;
   SessionMemory* memory_;
-  size_t counted_bytes_ = 0;   // In memory_->all_bytes.
+  size_t counted_bytes_ = 0;  // In memory_->all_bytes.
+  size_t counted_partial_ = 0;
   size_t counted_queued_ = 0;  // In memory_->queued_bytes.
   bool started_ = false;
 

@@ -162,11 +162,8 @@ void HttpPort::Reclaim() {
 }
 
 bool HttpPort::DoResponsesFillMemory() const {
-  if (backend_.replica().IsLoading() || UnsentBytes() <= UnsentBytesMax())
-    return false;
-  const size_t used = local_.memory().used();
-  const size_t scarce = backend_.MemoryMax() / 100 * kMemoryScarcePercent;
-  return used >= scarce && used < scarce + UnsentBytes();
+  return !backend_.replica().IsLoading() && UnsentBytes() > UnsentBytesMax() &&
+         local_.memory().AreClientsFull();
 }
 
 size_t HttpPort::BytesToReclaim() const {
@@ -179,10 +176,11 @@ size_t HttpPort::BytesToReclaim() const {
   const size_t for_reads = etcd_->service().AwaitsRoom()
                                ? excess(UnsentBytes(), UnsentBytesMax())
                                : 0;
-  const size_t for_writes =
-      excess(local_.memory().used(), kMemoryScarcePercent * percent);
-  return for_writes > for_reads && UnsentBytes() >= percent ? for_writes
-                                                            : for_reads;
+  const MemoryCare& memory = local_.memory();
+  return UnsentBytes() < percent
+             ? for_reads
+             : std::max(for_reads, excess(memory.client_bytes(),
+                                          memory.client_bytes_max()));
 }
 
 EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
@@ -215,9 +213,12 @@ EtcdApi::Options HttpPort::EtcdOptions(bool is_on_loopback) {
   };
   etcd.has_leader = [this] { return backend_.CanMakeProgress(); };
   etcd.has_room = [this] { return UnsentBytes() <= UnsentBytesMax(); };
+  etcd.has_room_for_watches = [this] {
+    return !local_.memory().AreClientsFull();
+  };
   etcd.may_buffer = [this](size_t bytes, bool only_spare) {
     const uint64_t percent = only_spare ? kSparePercent : kBufferedPercent;
-    return local_.memory().used() + bytes <
+    return local_.memory().used() + local_.memory().client_bytes() + bytes <
            backend_.MemoryMax() / 100 * percent;
   };
   etcd.log = ClientLog();

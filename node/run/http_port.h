@@ -79,6 +79,12 @@ class HttpPort {
            !etcd_json_http2_->HasRetries();
   }
 
+  // Of calls, watches, uploads and responses. The DescriptorBudget counts the connections.
+  size_t MemoryBytes() const {
+    return etcd_->MemoryBytes() + etcd_grpc_->server().partial_bytes() +
+           UnsentBytes();
+  }
+
   void Flush() {
     etcd_->service().gate().Poll();
     http_->Flush();
@@ -108,9 +114,9 @@ class HttpPort {
     return http_->UnsentBytes() + etcd_grpc_->server().unsent_bytes();
   }
   size_t UnsentBytesMax() const { return backend_.MemoryMax() / 4; }
-  // How much of the memory of unsent responses is needed for waiting reads, or soon for writes.
+  // How much of the memory of unsent responses is needed for waiting reads, or for new clients.
   size_t BytesToReclaim() const;
-  // Whether memory is scarce, and would not be without many unsent responses.
+  // Whether many unsent responses have filled the clients' memory.
   bool DoResponsesFillMemory() const;
   // The reporter's view, and what only this port knows.
   NodeView ViewForMetrics();

@@ -113,7 +113,7 @@ void MemoryCare::ShedRetained() {
   const Time now = loop_->now();
   const uint64_t retained = replica.Memory().retained_payloads;
   const uint64_t percent =
-      MemoryOf{.used = heap_.bytes(), .max = max()}.percent();
+      MemoryOf{.used = BytesBesideClients(), .max = max()}.percent();
   // A member without a working disk may lag for long, and must not stop the writes of all.
   const bool sheds =
       !stalled_.empty() && percent >= kShedPercent &&

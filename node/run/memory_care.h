@@ -77,8 +77,17 @@ class MemoryCare {
     gate_.NoteAnswered(reply.client, reply.request);
   }
 
+  // Connections, watches, requests and responses have a budget of their own.
+  void set_client_bytes(uint64_t bytes) { client_bytes_ = bytes; }
+  uint64_t client_bytes() const { return client_bytes_; }
+  // A node leaves as much again as max(). The last quarter of that is for peers and snapshots.
+  uint64_t client_bytes_max() const {
+    return std::max<uint64_t>(max() / 4 * 3, uint64_t{32} << 20);
+  }
+  bool AreClientsFull() const { return client_bytes_ >= client_bytes_max(); }
+
   uint64_t used() const {
-    return heap_.bytes() - std::min<uint64_t>(heap_.bytes(), shed_bytes_);
+    return BytesBesideClients() - std::min(BytesBesideClients(), shed_bytes_);
   }
   uint64_t max() const { return gate_.max(); }
   void SetMax(uint64_t max) { gate_.SetMax(max); }
@@ -90,6 +99,10 @@ class MemoryCare {
     Time until;
   };
 
+  uint64_t BytesBesideClients() const {
+    return heap_.bytes() - std::min(heap_.bytes(), client_bytes_);
+  }
+  absl::Status OutOfDiskAt(NodeId node) const;
   // Asks for a snapshot if much of a scarce memory holds entries for lagging members.
   void ShedRetained();
   // Every second.
@@ -106,6 +119,7 @@ class MemoryCare {
   NodeSet stalled_;  // The peers whose disks are full or hang.
   Time sheds_since_ = kNever;
   uint64_t shed_bytes_ = 0;
+  uint64_t client_bytes_ = 0;
   Revision forced_ = 0;  // As it was logged.
   Time log_forced_at_;
   uint64_t disk_bytes_ = 0;

@@ -339,6 +339,7 @@ absl::Status Node::Run() {
                  /*is_last=*/request_gate_.drains_since().has_value());
     clients_->Flush();
     if (http_ != nullptr) http_->Flush();
+    CountClientMemory();
     reporter_.NoteIteration(*loop_);
     if (!members_.status().ok()) {
       narrator_.Error("gone", members_.status().message());
@@ -473,6 +474,15 @@ bool Node::IsDrained() const {
       clients_->IsIdle() && (http_ == nullptr || http_->IsIdle());
   return is_idle || signals_->stops() > 1 ||
          EventLoop::ReadClock() >= DrainedBy();
+}
+
+void Node::CountClientMemory() {
+  MemoryCare& memory = local_.memory();
+  memory.set_client_bytes(descriptors_.memory_bytes() +
+                          clients_->MemoryBytes() +
+                          (http_ == nullptr ? 0 : http_->MemoryBytes()) +
+                          backend_.admission().queued_bytes());
+  descriptors_.SetMemoryIsFull(memory.AreClientsFull());
 }
 
 void Node::AnswerRefused() {

@@ -126,6 +126,7 @@ class Node : private PeerObserver, private DriverHost {
   bool IsDrained() const;
   // Answers all clients that wait, before this node stops without a drain.
   void Abandon(const absl::Status& why);
+  void CountClientMemory();
   void AnswerRefused();
   void PublishKeyEvent(absl::string_view key, KeyEvent event);
   // Whether notifications of a large write can be sent now.
