@@ -90,29 +90,11 @@ struct Loaded {
 // asks for: some of what is in the log cannot be read any more, so the replica
 // writes a snapshot that begins from now on. kRecoveredEntry: an entry that has stayed
 // on disk since the start could not be sent.
-//
-// In modes raft and ordered, two more tokens ask for a snapshot. kFreeSpace: it should free the
-// values that only earlier snapshots name. kShortOfSpace: it should also free the entries that are
-// kept for lagging members, which then need a state transfer.
-//
-// In mode ordered, peers cause snapshots too. So kLastRoom asks for none, and says that those of
-// the next minute should free these entries: the disk may have no room for a second one. In the
-// other modes, or if the disk is full, it frees at once what the last snapshot covers.
-//
-// kRoom asks for nothing, and says that the disk would now take about `room_bytes` of records.
-// kReserve says how large a snapshot would fit, if the disk has less than its full reserve. Then
-// the replica defers a larger one. With a full reserve, `room_bytes` is UINT64_MAX.
 struct LoadFailed {
   static constexpr Token kRecoveredEntry{~uint64_t{0}};
-  static constexpr Token kFreeSpace{~uint64_t{1}};
-  static constexpr Token kShortOfSpace{~uint64_t{2}};
-  static constexpr Token kLastRoom{~uint64_t{3}};
-  static constexpr Token kRoom{~uint64_t{4}};
-  static constexpr Token kReserve{~uint64_t{5}};
 
   Token token;
   std::string why;
-  uint64_t room_bytes = 0;
 };
 
 struct PeerUp {
@@ -183,10 +165,28 @@ struct HoldStore {
   bool is_held = false;
 };
 
+// Asks the replica to free disk space or memory. core/space/reclaimer.h decides when.
+struct Reclaim {
+  enum class Need : uint8_t {
+    kNone,
+    // Retain nothing for lagging members that a snapshot covers. They then need a state transfer.
+    kShort,
+    // The disk has long had no room, so do not wait for peers that download or attest a snapshot.
+    kStuck,
+  };
+
+  Need need = Need::kNone;
+  bool wants_snapshot = false;
+  // The snapshot under way is about to need the reserve, so nothing may come between its records.
+  bool is_urgent = false;
+
+  bool is_short() const { return need != Need::kNone; }
+};
+
 using Event =
     std::variant<Tick, Receive, Request, Persisted, PersistFailed, Loaded,
                  LoadFailed, PeerUp, PeerDown, RoundTrip, Transit, PeerClock,
-                 ChangeMembers, LetLead, SealEpoch, HoldStore>;
+                 ChangeMembers, LetLead, SealEpoch, HoldStore, Reclaim>;
 
 }  // namespace distdb
 

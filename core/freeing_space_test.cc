@@ -12,6 +12,12 @@
 namespace distdb {
 namespace {
 
+constexpr Reclaim kSnapshot{Reclaim::Need::kNone, /*wants_snapshot=*/true};
+constexpr Reclaim kSheddingSnapshot{Reclaim::Need::kShort,
+                                    /*wants_snapshot=*/true};
+constexpr Reclaim kShort{Reclaim::Need::kShort};
+constexpr Reclaim kStuck{Reclaim::Need::kStuck};
+
 class FreeingSpaceTest : public ::testing::TestWithParam<Mode> {
  protected:
   static constexpr int kDown = 3;
@@ -28,18 +34,12 @@ class FreeingSpaceTest : public ::testing::TestWithParam<Mode> {
     ASSERT_TRUE(cluster_.Call(0, Write{{{MutationKind::kPut, "k", value}}})
                     .status.ok());
   }
-  void Ask(int node, Token token) {
-    cluster_.Step(node, LoadFailed{token, "test"});
+  void Ask(int node, const Event& event) {
+    cluster_.Step(node, event);
     cluster_.Run(kSecond);
   }
-  void ReportReserve(int node, uint64_t bytes) {
-    cluster_.Step(
-        node, LoadFailed{.token = LoadFailed::kReserve, .room_bytes = bytes});
-  }
-  bool HasCompleteSnapshot(int node) const {
-    return std::ranges::count(cluster_.disk(node), RecordKind::kSnapshotEnd,
-                              &Record::kind) > 0;
-  }
+  // In mode ordered, no other node takes one at the same index.
+  void TakeLocalSnapshot(int node) { Ask(node, LoadFailed{Token(0), "test"}); }
   size_t DiskBytes(int node) const {
     size_t bytes = 0;
     for (const Record& record : cluster_.disk(node))
@@ -59,7 +59,7 @@ class FreeingSpaceTest : public ::testing::TestWithParam<Mode> {
 TEST_P(FreeingSpaceTest, OneSnapshotFreesTheLogWhileWritesGoOn) {
   for (int node = 0; node < kDown; ++node) {
     ASSERT_GT(DiskBytes(node), 200'000u);
-    Ask(node, LoadFailed::kShortOfSpace);
+    Ask(node, kSheddingSnapshot);
     EXPECT_LT(DiskBytes(node), 10'000u) << node;
     Put(std::to_string(node));
   }
@@ -74,14 +74,14 @@ TEST_P(FreeingSpaceTest, OneSnapshotFreesTheLogWhileWritesGoOn) {
 
 TEST_P(FreeingSpaceTest, WhatACrashKeptFromBeingFreedNeedsNoSecondSnapshot) {
   cluster_.SetDiscards(0, false);
-  Ask(0, LoadFailed::kShortOfSpace);
+  Ask(0, kSheddingSnapshot);
   Put("later");
   cluster_.Crash(0);
   ASSERT_GT(DiskBytes(0), 200'000u);
   cluster_.SetDiscards(0, true);
   cluster_.Restart(0);
   const uint64_t snapshots = Snapshots(0);
-  Ask(0, LoadFailed::kLastRoom);
+  Ask(0, kShort);
   EXPECT_LT(DiskBytes(0), 10'000u);
   EXPECT_EQ(Snapshots(0), snapshots);
   cluster_.Crash(0);
@@ -114,14 +114,14 @@ TEST_P(FreeingSpaceTest, AStartFreesNoReplacedEntryThatRecoveryStillPasses) {
   for (int start = 0; start < 2; ++start) {
     cluster_.Crash(leader);
     cluster_.Restart(leader);
-    Ask(leader, LoadFailed::kLastRoom);
+    Ask(leader, kShort);
   }
   cluster_.Run(15 * kSecond);
   EXPECT_EQ(cluster_.Get(leader, "k"), "later");
 }
 
 TEST_P(FreeingSpaceTest, ANodeThatIsNotShortKeepsTheEntriesOfTheAbsentMember) {
-  Ask(0, LoadFailed::kFreeSpace);
+  Ask(0, kSnapshot);
   EXPECT_EQ(Snapshots(0), 1u);
   EXPECT_GT(DiskBytes(0), 200'000u);
 }
@@ -129,7 +129,7 @@ TEST_P(FreeingSpaceTest, ANodeThatIsNotShortKeepsTheEntriesOfTheAbsentMember) {
 TEST_P(FreeingSpaceTest, WithAllMembersUpNoOtherNodeWritesASnapshot) {
   cluster_.Restart(kDown);
   cluster_.Run(15 * kSecond);
-  Ask(0, LoadFailed::kShortOfSpace);
+  Ask(0, kSheddingSnapshot);
   EXPECT_LT(DiskBytes(0), 10'000u);
   EXPECT_EQ(Snapshots(1), 0u);
 }
@@ -138,7 +138,7 @@ TEST_P(FreeingSpaceTest,
        ANodeMakesOthersWriteAtMostSixteenSnapshotsAndOneAMinute) {
   const Time began = cluster_.now();
   for (int start = 0; start < 4; ++start) {
-    for (int i = 0; i < 10; ++i) Ask(0, LoadFailed::kShortOfSpace);
+    for (int i = 0; i < 10; ++i) Ask(0, kSheddingSnapshot);
     cluster_.Crash(0);  // It forgets how often it has asked.
     cluster_.Restart(0);
     cluster_.Run(10 * kSecond);
@@ -159,66 +159,23 @@ TEST_P(FreeingSpaceTest, AFullFollowerQueuesLittleForItsDisk) {
   EXPECT_EQ(cluster_.Get(kDown, "k"), "last");
 }
 
-TEST_P(FreeingSpaceTest, ASnapshotThatExceedsTheReserveWaitsUntilItFits) {
-  Put(std::string(300, 'v'));
-  ReportReserve(0, 200);
-  Ask(0, LoadFailed::kShortOfSpace);
-  EXPECT_FALSE(HasCompleteSnapshot(0));
-  Put("small");
-  cluster_.Run(kSecond);
-  EXPECT_TRUE(HasCompleteSnapshot(0));
-}
-
-TEST_P(FreeingSpaceTest, AFollowerWhoseOwnSnapshotIsDeferredTakesItsPeers) {
-  cluster_.Restart(kDown);
-  cluster_.Run(15 * kSecond);
-  ReportReserve(kDown, 0);
-  Ask(kDown, Token(0));
-  cluster_.FillDisk(kDown);
-  for (int round = 0; round < 2; ++round) {
-    for (int i = 0; i < 5; ++i) Put(std::string(100'000, 'v'));
-    Put("last");
-    for (int node = 0; node < kDown; ++node)
-      Ask(node, LoadFailed::kShortOfSpace);
-  }
-  cluster_.EmptyDisk(kDown);
-  cluster_.Run(15 * kSecond);
-  EXPECT_EQ(cluster_.Get(kDown, "k"), "last");
-}
-
 using FreeingRaftLogTest = FreeingSpaceTest;
-
-TEST_P(FreeingRaftLogTest, AnAbandonedSnapshotPinsNothingThatTheLastOneCovers) {
-  Ask(0, LoadFailed::kFreeSpace);
-  Put("later");
-  cluster_.Step(0, LoadFailed{LoadFailed::kFreeSpace, "test"});
-  ASSERT_EQ(Snapshots(0), 2u);
-  ReportReserve(0, 0);
-  cluster_.Run(kSecond);
-  ASSERT_GT(DiskBytes(0), 200'000u);
-  Ask(0, LoadFailed::kLastRoom);
-  EXPECT_LT(DiskBytes(0), 10'000u);
-  for (int node = 0; node < kDown; ++node) cluster_.Crash(node);
-  for (int node = 0; node < kDown; ++node) cluster_.Restart(node);
-  cluster_.Run(15 * kSecond);
-  EXPECT_EQ(cluster_.Get(0, "k"), "later");
-}
 
 TEST_P(FreeingRaftLogTest, AFullLeaderFreesTheOlderSnapshotThatItIsSending) {
   const auto leader = static_cast<int>(
       cluster_.replica(0).replicator().Leads()->leader->value());
-  Ask(leader, LoadFailed::kShortOfSpace);
+  Ask(leader, kSheddingSnapshot);
   cluster_.FillDisk(kDown);
   cluster_.Restart(kDown);
   for (int i = 0; i < 20; ++i) Put(std::string(10'000, 'v'));
   Put("later");
-  Ask(leader, LoadFailed::kFreeSpace);
+  Ask(leader, kSnapshot);
   ASSERT_GT(DiskBytes(leader), 200'000u);
   cluster_.FillDisk(leader);
   cluster_.Call(leader, Write{{{MutationKind::kPut, "other", "v"}}},
                 kMillisecond);
   cluster_.Run(10 * kMillisecond);
-  cluster_.Step(leader, LoadFailed{LoadFailed::kLastRoom, "test"});
+  cluster_.Step(leader, kShort);
   EXPECT_LT(DiskBytes(leader), 10'000u);
   for (const int node : {leader, kDown}) cluster_.EmptyDisk(node);
   cluster_.Run(15 * kSecond);
@@ -228,15 +185,15 @@ TEST_P(FreeingRaftLogTest, AFullLeaderFreesTheOlderSnapshotThatItIsSending) {
 using FreeingCheckpointsTest = FreeingSpaceTest;
 
 TEST_P(FreeingCheckpointsTest, OneThatAPeerRequestsFreesTheLogOfAShortNode) {
-  Ask(1, LoadFailed::kLastRoom);
+  Ask(1, kShort);
   EXPECT_EQ(Snapshots(1), 0u);
-  Ask(0, LoadFailed::kFreeSpace);
+  Ask(0, kSnapshot);
   EXPECT_LT(DiskBytes(1), 10'000u);
   EXPECT_GT(DiskBytes(2), 200'000u);
 }
 
 TEST_P(FreeingCheckpointsTest, AFullDiskFreesWhatAnEarlierOneHasKept) {
-  Ask(0, LoadFailed::kFreeSpace);
+  Ask(0, kSnapshot);
   for (const int node : {1, 2}) {
     Put("kept");
     // The second one has to find in its records what it may free.
@@ -249,7 +206,7 @@ TEST_P(FreeingCheckpointsTest, AFullDiskFreesWhatAnEarlierOneHasKept) {
     cluster_.FillDisk(node);
     cluster_.Call(0, Write{{{MutationKind::kPut, "other", "v"}}}, kMillisecond);
     cluster_.Run(10 * kMillisecond);
-    for (int second = 0; second < 2; ++second) Ask(node, LoadFailed::kLastRoom);
+    for (int second = 0; second < 2; ++second) Ask(node, kShort);
     EXPECT_LT(DiskBytes(node), 10'000u) << node;
     cluster_.Crash(node);
     cluster_.EmptyDisk(node);
@@ -267,17 +224,24 @@ class UnequalCheckpointsTest : public FreeingSpaceTest {
   void SetUp() override {
     for (int node = 0; node < kDown; ++node) {
       Put(std::to_string(node));
-      Ask(node, Token(0));
-      ReportReserve(node, 0);
-      Ask(node, LoadFailed::kLastRoom);
+      TakeLocalSnapshot(node);
+      Ask(node, kShort);
       ASSERT_GT(DiskBytes(node), 200'000u) << "one may still become stable";
     }
-    cluster_.Run(10 * kSecond);
-    for (int node = 0; node < kDown; ++node) {
-      Ask(node, LoadFailed::kLastRoom);
-      ASSERT_LT(DiskBytes(node), 10'000u) << node;
-    }
     Put("kept");
+  }
+  // All at once, since the first would request a common checkpoint.
+  void GetStuck() {
+    for (int node = 0; node < kDown; ++node) cluster_.Step(node, kStuck);
+    for (int node = 0; node < kDown; ++node)
+      ASSERT_LT(DiskBytes(node), 10'000u) << node;
+  }
+  void FillDisks() {
+    for (int node = 0; node < kDown; ++node) {
+      cluster_.FillDisk(node);
+      cluster_.Call(node, Write{{{MutationKind::kPut, "other", "v"}}},
+                    10 * kMillisecond);
+    }
   }
 
   // Without node 0 nothing commits, so only a checkpoint that exists already can help.
@@ -289,39 +253,15 @@ class UnequalCheckpointsTest : public FreeingSpaceTest {
   }
 };
 
-TEST_P(UnequalCheckpointsTest, AnIdleClusterTakesACommonOneAsSoonAsItFits) {
-  cluster_.Run(10 * kSecond);
-  for (int node = 0; node < kDown; ++node) ReportReserve(node, UINT64_MAX);
-  cluster_.Run(kMillisecond);
-  ExpectCommonCheckpoint();
-}
-
-TEST_P(UnequalCheckpointsTest, ACommonOneFollowsIfNodesGetRoomInTurn) {
-  // A checkpoint of these takes longer than a commit.
-  for (int batch = 0; batch < 5; ++batch) {
-    Write write;
-    for (int i = 0; i < 200; ++i) {
-      write.mutations.push_back({MutationKind::kPut,
-                                 std::to_string(200 * batch + i),
-                                 std::string(300, 'v')});
-    }
-    ASSERT_TRUE(cluster_.Call(0, write).status.ok());
-  }
-  for (int node = 0; node < kDown; ++node) {
-    ReportReserve(node, UINT64_MAX);
-    Put("kept");
-  }
-  cluster_.Run(60 * kSecond);
+TEST_P(UnequalCheckpointsTest, AnIdleClusterTakesACommonOneAtOnce) {
+  GetStuck();
+  cluster_.Run(kSecond);
   ExpectCommonCheckpoint();
 }
 
 TEST_P(UnequalCheckpointsTest, ACommonOneFollowsIfAWriteWaitedForTheRoom) {
-  for (int node = 0; node < kDown; ++node) {
-    cluster_.FillDisk(node);
-    cluster_.Call(node, Write{{{MutationKind::kPut, "other", "v"}}},
-                  10 * kMillisecond);
-  }
-  for (int node = 0; node < kDown; ++node) ReportReserve(node, UINT64_MAX);
+  FillDisks();
+  GetStuck();
   for (int node = 0; node < kDown; ++node) cluster_.EmptyDisk(node);
   cluster_.Run(60 * kSecond);
   ExpectCommonCheckpoint();
@@ -329,20 +269,25 @@ TEST_P(UnequalCheckpointsTest, ACommonOneFollowsIfAWriteWaitedForTheRoom) {
 
 TEST_P(UnequalCheckpointsTest,
        ARequestIsRepeatedEverMoreRarelyUntilItSucceeds) {
+  bool drops_attestations = true;
+  cluster_.DropWhere([&](const testing::InFlight& sent) {
+    return drops_attestations && sent.message.kind == MessageKind::kVouch;
+  });
   const uint64_t before = Snapshots(0);
-  ReportReserve(0, UINT64_MAX);
+  cluster_.Step(0, kStuck);
   cluster_.Run(600 * kSecond);
   EXPECT_GT(Snapshots(0), before + 1);
   EXPECT_LE(Snapshots(0), before + 7);
-  for (const int node : {1, 2}) ReportReserve(node, UINT64_MAX);
-  cluster_.Run(60 * kSecond);
+  drops_attestations = false;
+  cluster_.Run(700 * kSecond);
   const uint64_t after = Snapshots(0);
-  cluster_.Run(1200 * kSecond);
+  cluster_.Run(2400 * kSecond);
   EXPECT_EQ(Snapshots(0), after);
   ExpectCommonCheckpoint();
 }
 
 TEST_P(UnequalCheckpointsTest, AfterRestartsAMemberGetsOneWhileWritesGoOn) {
+  GetStuck();
   for (int node = 0; node < kDown; ++node) {
     cluster_.Crash(node);
     cluster_.Restart(node);
@@ -357,7 +302,7 @@ TEST_P(UnequalCheckpointsTest, AfterRestartsAMemberGetsOneWhileWritesGoOn) {
 }
 
 TEST_P(FreeingCheckpointsTest, WithoutRoomAnOlderOneIsFreedAlthoughItWasSent) {
-  for (int node = 0; node < kDown; ++node) Ask(node, LoadFailed::kShortOfSpace);
+  for (int node = 0; node < kDown; ++node) Ask(node, kSheddingSnapshot);
   cluster_.Restart(kDown);
   cluster_.Run(5 * kSecond);
   ASSERT_EQ(cluster_.Get(kDown, "k"), "small");
@@ -365,11 +310,9 @@ TEST_P(FreeingCheckpointsTest, WithoutRoomAnOlderOneIsFreedAlthoughItWasSent) {
   for (int i = 0; i < 5; ++i) Put(std::string(50'000, 'v'));
   Put("later");
   for (int node = 0; node < kDown; ++node) {
-    Ask(node, LoadFailed::kShortOfSpace);
-    ReportReserve(node, 0);
-    Ask(node, LoadFailed::kLastRoom);
+    Ask(node, kSheddingSnapshot);
+    Ask(node, kStuck);
     EXPECT_LT(DiskBytes(node), 10'000u) << node;
-    ReportReserve(node, UINT64_MAX);
   }
 }
 
@@ -378,28 +321,9 @@ TEST_P(FreeingCheckpointsTest, AnUnstableOneFreesNothingThatAQuorumLacks) {
     return sent.to == 2 && sent.message.kind == MessageKind::kAccept;
   });
   Put("not committed at node 2");
-  Ask(0, Token(0));
-  ReportReserve(0, 0);
-  cluster_.Run(10 * kSecond);
-  Ask(0, LoadFailed::kLastRoom);
+  TakeLocalSnapshot(0);
+  Ask(0, kStuck);
   EXPECT_GT(DiskBytes(0), 200'000u);
-}
-
-TEST_P(FreeingCheckpointsTest, AFollowerThatWasFullCatchesUpInGrowingSteps) {
-  cluster_.Restart(kDown);
-  cluster_.Run(15 * kSecond);
-  cluster_.FillDisk(kDown);
-  for (int i = 0; i < 60; ++i) Put(std::string(100'000, 'v'));
-  Put("last");
-  const size_t before = DiskBytes(kDown);
-  cluster_.EmptyDisk(kDown);
-  const Time deadline = cluster_.now() + 15 * kSecond;
-  for (size_t taken = 0; taken < 6'000'000;) {
-    ASSERT_LT(cluster_.now(), deadline);
-    cluster_.Run(kMillisecond);
-    ASSERT_LT(DiskBytes(kDown) - before, 2 * taken + 2'000'000);
-    taken = DiskBytes(kDown) - before;
-  }
 }
 
 TEST_P(FreeingSpaceTest, AFullFollowerPinsNothingAtNodesThatAreShort) {
@@ -410,7 +334,7 @@ TEST_P(FreeingSpaceTest, AFullFollowerPinsNothingAtNodesThatAreShort) {
     for (int i = 0; i < 5; ++i) Put(std::string(100'000, 'v'));
     Put("small");
     for (int node = 0; node < kDown; ++node) {
-      Ask(node, LoadFailed::kShortOfSpace);
+      Ask(node, kSheddingSnapshot);
       // In mode ordered, the first checkpoint shows that the follower lags.
       EXPECT_TRUE(round == 0 || DiskBytes(node) < 10'000)
           << round << " " << node;

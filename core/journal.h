@@ -36,9 +36,6 @@ namespace distdb {
 
 class Journal {
  public:
-  // So much may be appended, however full the disk is.
-  static constexpr uint64_t kSmallBurstBytes = 256 * 1024;
-
   // A refused record is issued again after `retry_interval`.
   explicit Journal(Duration retry_interval) : retry_interval_(retry_interval) {}
 
@@ -58,14 +55,7 @@ class Journal {
 
   bool full() const { return retry_at_ != kNever; }
   // Much waits for a full disk. The retry needs room for all of it, so no more should be appended.
-  bool IsBackedUp() const { return refused_bytes_ > kSmallBurstBytes; }
-  // See Replicator::NoteDiskRoom. It counts down from there.
-  void set_room_bytes(uint64_t bytes) { room_bytes_ = bytes; }
-  // The most to append at once while catching up. A refused burst blocks the log until all of it
-  // fits, which it may never do if it exceeds the room.
-  uint64_t BurstBytesMax() const {
-    return std::max(kSmallBurstBytes, room_bytes_ / 2);
-  }
+  bool IsBackedUp() const { return refused_bytes_ > kRefusedBytesMax; }
   // What a write is told while it is full: Unavailable.
   absl::Status Admission() const {
     return full()
@@ -92,8 +82,6 @@ class Journal {
       return std::nullopt;
     }
     if (!full()) refused_bytes_ = 0;
-    room_bytes_ -=
-        std::min<uint64_t>(room_bytes_, pending_.front().payload.size());
     return pending_.pop_front();
   }
 
@@ -116,7 +104,7 @@ class Journal {
   // See fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
-    archive(next_token_, pending_, retry_at_, refused_bytes_, room_bytes_);
+    archive(next_token_, pending_, retry_at_, refused_bytes_);
   }
 
  private:
@@ -124,6 +112,7 @@ class Journal {
   void Retry(Effects& effects);
 
   static constexpr Token kRefused{0};
+  static constexpr size_t kRefusedBytesMax = 256 * 1024;
 
   Token NextToken() { return std::exchange(next_token_, next_token_ + 1); }
 
@@ -132,7 +121,6 @@ class Journal {
   Fifo<Record> pending_;
   Time retry_at_ = kNever;
   size_t refused_bytes_ = 0;  // Positive from a refusal until a retry succeeds.
-  uint64_t room_bytes_ = UINT64_MAX;
 };
 
 }  // namespace distdb

@@ -249,12 +249,6 @@ void Replica::Step(const Event& event, Effects& effects) {
               replicator.HandleLoaded(record, effects);
           },
           [&](const LoadFailed& failed) {
-            if (failed.token == LoadFailed::kRoom)
-              return replicator.NoteDiskRoom(failed.room_bytes);
-            if (failed.token == LoadFailed::kReserve) {
-              snapshot_room_ = failed.room_bytes;
-              return;
-            }
             values_.HandleLoaded(failed.token, nullptr);
             replicator.HandleLoadFailed(failed.token, effects);
           },
@@ -288,6 +282,9 @@ void Replica::Step(const Event& event, Effects& effects) {
             replicator.Settle(effects);
           },
           [&](const HoldStore& hold) { apply_.Hold(hold.is_held, effects); },
+          [&](const Reclaim& reclaim) {
+            replicator.HandleReclaim(reclaim, effects);
+          },
       },
       event);
   if (calls_ != nullptr) {
@@ -310,10 +307,6 @@ void Replica::Step(const Event& event, Effects& effects) {
     reads_.Poll(effects);
     if (store_.history() != nullptr && (HasNews(effects) || tick != nullptr))
       replicator_->NoteStateBytes(StateBytes());
-    // One that does not fit would use up the reserve, and keep out the deletes that it needs.
-    replicator_->DeferSnapshots(
-        snapshot_room_ != UINT64_MAX &&
-        std::max(StateBytes(), store_.snapshot_bytes()) > snapshot_room_);
     // With what was delivered in this step.
     if (replicator_->WantsEntries()) SupplyEntries(effects);
   }
@@ -596,13 +589,12 @@ void Replica::CompleteApplied(Effects& effects) {
 }
 
 size_t Replica::SnapshotBytesMax() const {
-  const size_t bytes = replicator_->SnapshotBytesMax();
-  if (bytes == 0) return 0;
-  // An entry takes more than the write that made it if its key is short, or after a SETRANGE. Such
-  // a snapshot frees less than it takes, and the one after it needs that difference too.
-  const size_t entries = store_.snapshot_bytes();
-  return std::max(bytes, entries + replicator_->Memory().open_payloads) +
-         (entries - std::min(entries, bytes));
+  if (!MayTransact())
+    return store_.snapshot_bytes() + replicator_->Memory().open_payloads;
+  if (store_.history() != nullptr) return StateBytes();
+  // Any etcd request begins the history, which enlarges each entry.
+  return store_.snapshot_bytes() + store_.auth().bytes() +
+         store_.unsettled_entries().size() * (kLineageBytes + kExpiryBytes);
 }
 
 Time Replica::NextDeadline() const {

@@ -167,7 +167,7 @@ class Replica {
   }
   // See Replicator.
   bool IsMakingRoom() const { return replicator_->IsMakingRoom(); }
-  // The same, and at least what the store takes there now: the room to reserve for snapshots.
+  // The most that a snapshot of the current store takes. Deleting a key does not increase it.
   size_t SnapshotBytesMax() const;
   // How it gets what it lacks from its peers.
   const transfer::Transfer& transfer() const;
@@ -210,7 +210,7 @@ class Replica {
   void Fields(Archive& archive) {
     archive(clock_, evidence_, members_, list_, store_, marks_, time_, reads_,
             writes_, ttl_gate_, expiry_, expiry_voter_, *recovery_, values_,
-            apply_, ignored_, snapshot_room_);
+            apply_, ignored_);
     if (calls_ != nullptr) archive(*calls_);
   }
 
@@ -263,7 +263,6 @@ class Replica {
 
   StateMarks marks_;    // Only with one order of all writes.
   Time next_deadline_;  // As the last step has told; at first: at once.
-  uint64_t snapshot_room_ = UINT64_MAX;  // See LoadFailed::kReserve.
   NodeSet members_;
   NodeSet ignored_;    // See SealEpoch.
   uint32_t list_ = 0;  // Of members, the last one that was noted.

@@ -97,6 +97,7 @@ class Replicator : public Streams {
   virtual void HandleLoaded(const Record&, Effects&) {}
   // Also for modes that have snapshots: 0 asks for one (event.h).
   virtual void HandleLoadFailed(Token, Effects&) {}
+  virtual void HandleReclaim(const Reclaim&, Effects&) {}
   virtual void HandlePeerUp(NodeId peer, Effects& effects) = 0;
   virtual void HandlePeerDown(NodeId peer) = 0;
   // For modes that send things again.
@@ -110,15 +111,8 @@ class Replicator : public Streams {
   // Whether the disk is full and a snapshot on its way will free some of it:
   // until then nothing new is taken on.
   virtual bool IsMakingRoom() const { return false; }
-  // What the snapshot under way, or else the next one, takes in the log at
-  // most; 0: there are none, and the log grows for ever.
-  virtual size_t SnapshotBytesMax() const { return 0; }
   // The store has an MVCC history, and a snapshot of it would take at most so much.
   virtual void NoteStateBytes(size_t /*bytes*/) {}
-  // While it is set, the mode begins no optional snapshot, and holds back no write for one.
-  virtual void DeferSnapshots(bool /*is_deferred*/) {}
-  // The disk would now take about so much more. A driver need not report this.
-  virtual void NoteDiskRoom(uint64_t /*bytes*/) {}
   // Whether a snapshot under way waits for the next entries of the store. Only
   // one chunk is on its way to disk at a time.
   virtual bool WantsEntries() const { return false; }

@@ -137,7 +137,7 @@ void FieldsOf(Archive& archive, Loaded& loaded) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, LoadFailed& failed) {
-  archive(failed.token, failed.why, failed.room_bytes);
+  archive(failed.token, failed.why);
 }
 
 template <typename Archive>
@@ -184,6 +184,11 @@ void FieldsOf(Archive& archive, SealEpoch& seal) {
 template <typename Archive>
 void FieldsOf(Archive& archive, HoldStore& hold) {
   archive(hold.is_held);
+}
+
+template <typename Archive>
+void FieldsOf(Archive& archive, Reclaim& reclaim) {
+  archive(reclaim.need, reclaim.wants_snapshot, reclaim.is_urgent);
 }
 
 // All but what is injected.

@@ -47,6 +47,12 @@ Seq Engine::NeededByNobody(NodeId origin) const {
                    stream.Excess(enough, retention_.for_absent_max)});
 }
 
+void Engine::HandleReclaim(const Reclaim& reclaim, Effects& effects) {
+  if (reclaim.is_urgent) snapshots_.Hurry();
+  if (reclaim.is_short()) DropRetained(effects);
+  if (reclaim.wants_snapshot) RequestSnapshot(effects);
+}
+
 void Engine::DropRetained(Effects& effects) {
   if (!config_.bracha.transfers) return;
   // With f = 1, a member can skip the last window whatever a Byzantine node does. Otherwise that

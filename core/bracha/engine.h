@@ -86,6 +86,7 @@ class Engine final : public Replicator {
   void HandlePersistFailed(Token token, Effects& effects) override;
   void HandleLoaded(const Record& record, Effects& effects) override;
   void HandleLoadFailed(Token token, Effects& effects) override;
+  void HandleReclaim(const Reclaim& reclaim, Effects& effects) override;
   void HandlePeerUp(NodeId peer, Effects& effects) override;
   void HandlePeerDown(NodeId peer) override;
   void HandleRoundTrip(NodeId peer, Duration time) override {
@@ -94,10 +95,6 @@ class Engine final : public Replicator {
   void HandleTransit(const Transit& transit) override;
 
   bool IsMakingRoom() const override { return snapshots_.IsMakingRoom(); }
-  // What a full disk has refused of a round is written before it.
-  size_t SnapshotBytesMax() const override {
-    return snapshots_.BytesMax() + renewal_.bytes;
-  }
   bool WantsEntries() const override {
     return snapshots_.WantsEntries() && renewal_.under_way == 0;
   }

@@ -206,7 +206,6 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
 
 void Engine::HandleLoadFailed(Token token, Effects& effects) {
   if (token == Token(0)) return RequestSnapshot(effects);
-  if (token == LoadFailed::kLastRoom) return DropRetained(effects);
   // A peer that has asked will ask another one.
   if (loads_.End(token).Contains(config_.self)) GiveUpRenewal(effects);
 }

@@ -151,19 +151,6 @@ TEST_F(OldPayloadTest, IsFoundWhereItWasWrittenLast) {
   EXPECT_EQ(FoundIn(cut), Token(6));
 }
 
-TEST_F(OldPayloadTest, CountsForNoSnapshotAfterARestart) {
-  const std::unique_ptr<Engine> without = Start(records_);
-  ASSERT_NE(without, nullptr);
-  const Record end = records_.back();
-  records_.pop_back();
-  Add(RecordKind::kSnapshotEcho, kIdle, records_[0].payload);
-  Add(end.kind, end.instance, end.payload);
-  const std::unique_ptr<Engine> with = Start(records_);
-  ASSERT_NE(with, nullptr);
-  EXPECT_EQ(with->Kept(kIdle).token, Token(5));
-  EXPECT_EQ(with->SnapshotBytesMax(), without->SnapshotBytesMax());
-}
-
 // p3 is away, p1 writes once, and then p0 writes on and on.
 class IdleOriginTest : public ::testing::Test {
  protected:

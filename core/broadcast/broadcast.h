@@ -73,8 +73,8 @@ class Broadcast final : public Replicator {
   void HandlePersisted(Token token, Effects& effects) override;
   void HandlePersistFailed(Token token, Effects& effects) override;
   void HandleLoadFailed(Token token, Effects& effects) override;
+  void HandleReclaim(const Reclaim& reclaim, Effects& effects) override;
   bool IsMakingRoom() const override { return snapshots_.IsMakingRoom(); }
-  size_t SnapshotBytesMax() const override { return snapshots_.BytesMax(); }
   bool WantsEntries() const override { return snapshots_.WantsEntries(); }
   void AppendEntries(Payload entries, bool last, Effects& effects) override {
     snapshots_.AppendEntries(std::move(entries), last, effects);

@@ -172,7 +172,7 @@ TEST(BroadcastTest, ANodeCatchesUpSoonWhicheverPeersHaveDroppedThePayloads) {
       cluster.Put(1 + i % 2, "k" + std::to_string(i), "new");
     cluster.Run();
     for (const int node : full)
-      cluster.Step(node, LoadFailed{LoadFailed::kLastRoom, "test"});
+      cluster.Step(node, Reclaim{Reclaim::Need::kShort});
     cluster.Restart(0);
     cluster.Run(3 * kSecond);  // Less than a silent source is waited for.
     for (int i = 0; i < kWrites; ++i)

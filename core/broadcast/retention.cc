@@ -113,9 +113,16 @@ void Broadcast::DropRetained(Effects& effects) {
   if (!snapshots_.is_under_way()) Discard(effects);
 }
 
-void Broadcast::HandleLoadFailed(Token token, Effects& effects) {
-  if (token == LoadFailed::kLastRoom) return DropRetained(effects);
-  snapshots_.Want();  // This mode asks for no record.
+// This mode asks for no record.
+void Broadcast::HandleLoadFailed(Token /*token*/, Effects& effects) {
+  HandleReclaim({.wants_snapshot = true}, effects);
+}
+
+void Broadcast::HandleReclaim(const Reclaim& reclaim, Effects& effects) {
+  if (reclaim.is_urgent) snapshots_.Hurry();
+  if (reclaim.is_short()) DropRetained(effects);
+  if (!reclaim.wants_snapshot) return;
+  snapshots_.Want();
   MaybeBeginSnapshot(effects);
 }
 

@@ -39,9 +39,14 @@ Admission::Admission(const Config& config, size_t queued_bytes_max)
       window_(config.raft.election_timeout, config.request_timeout,
               config.waiting_bytes_max / 2) {}
 
-bool Admission::HasRoom(const Lane& lane, size_t bytes) const {
+bool Admission::HasRoom(const Lane& lane, size_t bytes,
+                        uint64_t space_cost) const {
   if (!pause_.ok()) return false;
   const bool is_urgent = &lane == &urgent_;
+  const uint64_t space_max =
+      lane.space_cost_in_flight == 0 ? space_.lone_max : space_.all_max;
+  if (!is_urgent && lane.space_cost_in_flight + space_cost > space_max)
+    return false;
   const size_t window = is_urgent ? kUrgentWindowBytes : window_.bytes();
   const size_t used = lane.bytes_in_flight + (is_urgent ? 0 : timed_out_bytes_);
   // A write may be larger than the window.
@@ -49,7 +54,8 @@ bool Admission::HasRoom(const Lane& lane, size_t bytes) const {
 }
 
 bool Admission::CanAdmit(const Lane& lane) const {
-  return !lane.queue.empty() && HasRoom(lane, lane.queue.Next().bytes);
+  return !lane.queue.empty() &&
+         HasRoom(lane, lane.queue.Next().bytes, lane.queue.Next().space_cost);
 }
 
 bool Admission::HasMemory(const Lane& lane, const WaitingWrite& write) const {
@@ -117,10 +123,11 @@ void Admission::Add(Request write, const Sender& sender, Time now) {
   if (ordinary_.bytes_in_flight == 0 && timed_out_bytes_ == 0 &&
       ordinary_.queue.empty())
     window_.NoteSilence(now);
-  if (lane.queue.empty() && HasRoom(lane, bytes))
-    return Admit(lane, std::move(write), bytes);
-  WaitingWrite waiting{std::move(write), sender.connection, bytes,
-                       sender.has_deadline, sender.user};
+  if (lane.queue.empty() && HasRoom(lane, bytes, sender.space_cost))
+    return Admit(lane, std::move(write), bytes, sender.space_cost);
+  WaitingWrite waiting{
+      std::move(write),    sender.connection, bytes,
+      sender.has_deadline, sender.user,       sender.space_cost};
   if (!HasMemory(lane, waiting) ||
       (!sender.is_urgent && WouldMissDeadline(waiting)))
     return Shed(lane, waiting, now);
@@ -128,13 +135,15 @@ void Admission::Add(Request write, const Sender& sender, Time now) {
   lane.queue.Add(std::move(waiting), expiry);
 }
 
-void Admission::Admit(Lane& lane, Request write, size_t bytes) {
-  const bool is_new =
-      in_flight_
-          .insert({{write.client, write.request}, {bytes, &lane == &urgent_}})
-          .second;
+void Admission::Admit(Lane& lane, Request write, size_t bytes,
+                      uint64_t space_cost) {
+  const bool is_new = in_flight_
+                          .insert({{write.client, write.request},
+                                   {bytes, space_cost, &lane == &urgent_}})
+                          .second;
   DISTDB_CHECK(is_new, "writes in flight have distinct ids");
   lane.bytes_in_flight += bytes;
+  lane.space_cost_in_flight += space_cost;
   admitted_.push_back(std::move(write));
 }
 
@@ -208,9 +217,11 @@ void Admission::NoteAnswered(const Reply& reply, Time now) {
   const WriteId id{reply.client, reply.request};
   const auto found = in_flight_.find(id);
   if (found == in_flight_.end()) return;
-  const auto [bytes, is_urgent] = found->second;
+  const auto [bytes, space_cost, is_urgent] = found->second;
   in_flight_.erase(found);
-  (is_urgent ? urgent_ : ordinary_).bytes_in_flight -= bytes;
+  Lane& lane = is_urgent ? urgent_ : ordinary_;
+  lane.bytes_in_flight -= bytes;
+  lane.space_cost_in_flight -= space_cost;
   // Its result may still be an error, such as an exceeded quota.
   const bool has_committed = reply.token.seq != Seq(0);
   const bool has_timed_out =
@@ -284,13 +295,14 @@ void Admission::Serve(Lane& lane, Time now) {
     }
     // The timeout at the replica is what remains. 0 would stand for the default.
     write.request.timeout = std::max<Duration>(DeadlineOf(write) - now, 1);
-    Admit(lane, std::move(write.request), write.bytes);
+    Admit(lane, std::move(write.request), write.bytes, write.space_cost);
   }
 }
 
 std::vector<Request> Admission::TakeAdmitted(Time now,
                                              const ReplicaState& replica) {
   window_.SetCluster(replica.baseline, replica.members);
+  space_ = replica.space;
   // The round ends only here, so that it includes the rest of the timed write's batch.
   if (timed_.has_value() && timed_->is_answered) EndRound(now);
   // Otherwise each write would get only what the queue has left of its timeout, and miss that too.

@@ -58,10 +58,16 @@ class Admission {
   void NoteAnswered(const Reply& reply, Time now);
   void NoteApplied(const Delivery& delivery);
 
+  // For the Sender::space_cost of the ordinary writes in flight, and of one that is alone.
+  struct SpaceLimits {
+    uint64_t all_max = UINT64_MAX;
+    uint64_t lone_max = UINT64_MAX;
+  };
   struct ReplicaState {
     bool has_writes = false;  // MemoryUse::waiting_writes is not 0.
     int members = 1;
     LatencyRange baseline;
+    SpaceLimits space;
   };
   // To be called in each event-loop iteration, and by NextDeadline.
   std::vector<Request> TakeAdmitted(Time now, const ReplicaState& replica);
@@ -88,9 +94,11 @@ class Admission {
   struct Lane {
     FairQueue queue;
     size_t bytes_in_flight = 0;
+    uint64_t space_cost_in_flight = 0;
   };
   struct InFlight {
     size_t bytes = 0;
+    uint64_t space_cost = 0;
     bool is_urgent = false;
   };
   struct TimedWrite {
@@ -108,7 +116,7 @@ class Admission {
         {};  // Of the last two periods, in bytes per nanosecond.
   };
 
-  bool HasRoom(const Lane& lane, size_t bytes) const;
+  bool HasRoom(const Lane& lane, size_t bytes, uint64_t space_cost) const;
   bool CanAdmit(const Lane& lane) const;
   bool HasMemory(const Lane& lane, const WaitingWrite& write) const;
   bool KnowsCapacity() const;
@@ -123,7 +131,7 @@ class Admission {
   // Refuses a write whose client has given up.
   void Drop(Lane& lane, WriteId id);
   bool IsAboutToBeAbandoned(const WaitingWrite& write) const;
-  void Admit(Lane& lane, Request write, size_t bytes);
+  void Admit(Lane& lane, Request write, size_t bytes, uint64_t space_cost);
   void Refuse(const WaitingWrite& write, const absl::Status& why);
   void Shed(Lane& lane, const WaitingWrite& write, Time now);
   void Serve(Lane& lane, Time now);
@@ -133,6 +141,7 @@ class Admission {
   const Duration request_timeout_;
   size_t queued_bytes_max_;
   absl::Status pause_;
+  SpaceLimits space_;
   CongestionWindow window_;
   Lane ordinary_;
   Lane urgent_;

@@ -250,6 +250,35 @@ TEST_F(AdmissionTest, ASuddenLoadIsServedWhileTheLinksSpeedUp) {
   }
 }
 
+TEST_F(AdmissionTest, WithoutOverloadAWriteWaitsUntilOnlyTheBaselineIsLeft) {
+  delay_ = 600 * kMillisecond;
+  time_per_byte_ = 10;
+  clients_ = {{.bytes = 700'000}};
+  for (const int stall_ms : {3'000, 3'700, 3'900}) {
+    Run(60 * kSecond);
+    free_at_ = now_ + stall_ms * kMillisecond;
+    Send(0);
+    Send(0);
+    Run(kTimeout);
+    EXPECT_EQ(clients_[0].tally.served, stall_ms < 3'800 ? 2 : 1) << stall_ms;
+  }
+}
+
+TEST_F(AdmissionTest, WritesWaitForDiskSpaceButUrgentOnesDoNot) {
+  Admission& node = nodes_[0];
+  clients_ = {{.bytes = 10, .sender = {.connection = 1, .space_cost = 100}},
+              {.bytes = 10, .sender = {.is_urgent = true, .space_cost = 100}}};
+  const auto admitted = [&](uint64_t all_max, uint64_t lone_max) {
+    return node.TakeAdmitted(now_, {.space = {all_max, lone_max}}).size();
+  };
+  EXPECT_EQ(admitted(0, 99), 0u);
+  for (int i = 0; i < 5; ++i) Send(0);
+  Send(1);
+  EXPECT_EQ(admitted(0, 99), 1u);
+  EXPECT_EQ(admitted(0, 100), 1u);
+  EXPECT_EQ(admitted(350, 1'000), 2u);
+}
+
 TEST_F(AdmissionTest, ADistantNodeDoesNotCrowdOutANearOne) {
   detour_ = 400 * kMillisecond;
   clients_ = {{.per_second = 400}, {.node = 1, .per_second = 20}};

@@ -35,6 +35,7 @@ struct WaitingWrite {
   size_t bytes = 0;
   bool has_deadline = false;
   std::optional<std::string> user;
+  uint64_t space_cost = 0;
   bool is_deferred = false;
 };
 

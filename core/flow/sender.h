@@ -18,6 +18,8 @@ struct Sender {
   bool has_deadline = false;
   // Whose rights it needs; empty for an anonymous client. The node's own writes have none.
   std::optional<std::string> user;
+  // What the write may take of the disk (core/space/budget.h).
+  uint64_t space_cost = 0;
 };
 
 }  // namespace distdb::flow

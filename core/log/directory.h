@@ -11,8 +11,7 @@
 // NotFound; PermissionDenied; ResourceExhausted when there is no room; else
 // Unavailable.
 //
-// Not thread-safe, but for File::Sync and what moves names: these may run on
-// another thread, beside reads and writes.
+// One thread may change files and names while another one opens and reads files.
 
 #ifndef DISTDB_CORE_LOG_DIRECTORY_H_
 #define DISTDB_CORE_LOG_DIRECTORY_H_
@@ -59,6 +58,8 @@ class Directory {
   virtual ~Directory() = default;
 
   virtual const std::string& path() const = 0;
+  // Of its file system. UINT64_MAX if the system does not say.
+  virtual uint64_t FreeBytes() const = 0;
   // In order.
   virtual absl::StatusOr<std::vector<std::string>> List() const = 0;
   virtual absl::StatusOr<std::unique_ptr<File>> Open(

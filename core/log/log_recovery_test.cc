@@ -86,11 +86,15 @@ class Writer {
       log_->Add(record);
     }
     absl::Status status = log_->Write();
-    if (status.ok()) status = log_->BeginSync(mark);
-    if (status.ok()) status = log_->Sync();
+    if (!status.ok()) return status;
+    log_->BeginSync(mark);
+    status = log_->WriteFiles();
+    if (status.ok()) status = log_->SyncFiles();
     if (!status.ok()) return status;
     promised_ = written_;
-    return log_->EndSync();
+    status = log_->MarkSynced();
+    if (status.ok()) log_->EndSync();
+    return status;
   }
 
   void Discard(uint64_t up_to) {

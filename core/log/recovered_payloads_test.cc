@@ -40,9 +40,9 @@ class RecoveredPayloadsTest : public testing::Test {
                          .instance = {Epoch(1), NodeId(0), Seq(token)},
                          .payload = Payload(PayloadOf(token))});
       EXPECT_TRUE(written->log->Write().ok());
-      EXPECT_TRUE(written->log->BeginSync(/*mark=*/true).ok());
+      written->log->BeginSync(/*mark=*/true);
       EXPECT_TRUE(written->log->Sync().ok());
-      EXPECT_TRUE(written->log->EndSync().ok());
+      written->log->EndSync();
     }
     EXPECT_TRUE(written->log->Close().ok());
     absl::StatusOr<SegmentedLog::Opened> opened = SegmentedLog::Open(

@@ -13,12 +13,6 @@
 namespace distdb {
 namespace {
 
-// A sync of a write into room that was only reserved puts more on disk than its
-// bytes: that they are in use now. So small writes find the file filled with
-// zeros, so many at a time; large ones would double what they write.
-constexpr uint64_t kFillBytes = 64 * 1024;
-constexpr uint64_t kSmallWriteBytes = kFillBytes / 4;
-constexpr uint64_t kBlockBytes = 4096;
 // Cleaning copies this much with each write, and as much as the write brings, up to a limit.
 constexpr size_t kCopiedBytesMin = 512 * 1024;
 constexpr size_t kCopiedBytesMax = 8 * 1024 * 1024;
@@ -45,8 +39,10 @@ absl::StatusOr<SegmentedLog::Opened> SegmentedLog::Open(
     if (!loaded.ok()) return loaded.status();
     run = *std::move(loaded);
   }
-  absl::Status status = opened.log->reserve_.Open();
+  absl::Status status = opened.log->committer_.Open();
   if (!status.ok()) return status;
+  opened.log->space_ = opened.log->committer_.space();
+  opened.log->reserve_bytes_ = opened.log->space_.reserve_bytes;
   return opened;
 }
 
@@ -55,13 +51,8 @@ SegmentedLog::SegmentedLog(std::unique_ptr<Directory> directory,
     : directory_(std::move(directory)),
       identity_(recovered.contents.segment.identity),
       segment_bytes_(segment_bytes),
-      reserve_(directory_.get(), segment_bytes),
-      file_(std::move(recovered.file)),
-      file_size_(
-          SegmentFileBytes(segment_bytes, recovered.contents.FileBytes())),
-      mark_file_(std::move(recovered.mark_file)),
-      mark_(recovered.mark),
-      mark_lags_(recovered.mark_lags),
+      committer_(directory_.get(), recovered, segment_bytes),
+      last_file_(committer_.file()),
       first_needed_(recovered.mark.first),
       written_frames_(recovered.contents.positions.size()),
       written_(identity_, recovered.contents.end, recovered.contents.chain),
@@ -75,7 +66,7 @@ SegmentedLog::SegmentedLog(std::unique_ptr<Directory> directory,
         {Token(i + 1), contents.positions[i], contents.sizes[i],
          static_cast<uint32_t>(contents.records[i].payload.size())});
   }
-  files_.SetLast(segments_.back().number, file_.get());
+  files_.SetLast(segments_.back().number, last_file_.get());
   const std::vector<SyncedSegment>& retired = recovered.retired;
   for (const SyncedSegment& each : retired)
     values_.Add(each.header, contents.named_by.at(each.header.begin));
@@ -107,7 +98,6 @@ void SegmentedLog::AddFrame(const Record& record) {
   if (record.kind == RecordKind::kIndex ||
       record.kind == RecordKind::kSnapshotEntries)
     pending_index_bytes_ += frames_.back().size;
-  has_new_snapshot_ |= record.kind == RecordKind::kSnapshotEnd;
 }
 
 // --- Stored values ---
@@ -171,24 +161,18 @@ bool SegmentedLog::Place(const Value& value, Token record, size_t offset) {
 
 void SegmentedLog::Repair(const Value& value, absl::string_view bytes) {
   // While the disk is full or hangs, these would pile up. The value is asked for again.
-  if (repair_bytes_ >= kCopiedBytesMax || PostponesRepairs()) return;
+  if (repair_bytes_ >= kCopiedBytesMax) return;
   repairs_.emplace_back(value, bytes);
   repair_bytes_ += bytes.size();
 }
 
-size_t SegmentedLog::Evict(uint64_t bytes) {
-  const std::vector<uint64_t> evicted = values_.Evict(bytes);
-  for (const uint64_t number : evicted) emptied_.push_back(SegmentName(number));
-  has_evicted_ |= !evicted.empty();
-  return evicted.size();
-}
-
 void SegmentedLog::Review(const ValueSegments::Policy& policy) {
   policy_ = policy;
-  has_evicted_ &= HasDamaged();
-  if (!has_values_) return;
-  for (const uint64_t number : values_.Review(policy))
-    emptied_.push_back(SegmentName(number));
+  if (has_values_) {
+    for (const uint64_t number : values_.Review(policy))
+      emptied_.push_back(SegmentName(number));
+  }
+  freeable_bytes_ = values_.CountValuelessBytes();
 }
 
 void SegmentedLog::Clean(
@@ -199,8 +183,7 @@ void SegmentedLog::Clean(
     moves_.push_back({value, copies.size()});
     copies.append(bytes.data(), bytes.size());
   };
-  // Repairs take space, and cleaning frees it.
-  if (repairs_.empty() || (is_on_reserve() && values_.IsCleaning())) {
+  if (repairs_.empty()) {
     const std::vector<Value> next = values_.NextToMove(
         std::min(kCopiedBytesMin + pending_.size(), kCopiedBytesMax));
     if (next.empty()) return Review(policy_);
@@ -225,126 +208,82 @@ uint64_t SegmentedLog::FileBytes() const {
   return kSegmentHeaderBytes + written_.position() - segments_.back().begin;
 }
 
-std::optional<uint64_t> SegmentedLog::SnapshotRoom() const {
-  if (reserve_.is_full()) return std::nullopt;
-  return reserve_.FittingSnapshotBytes() + file_size_ -
-         std::min(file_size_, FileBytes());
+uint64_t SegmentedLog::UnusedBytes() const {
+  return space_.file_bytes - std::min(space_.file_bytes, FileBytes());
+}
+
+std::optional<uint64_t> SegmentedLog::free_bytes() const {
+  if (space_.free_bytes == UINT64_MAX) return std::nullopt;
+  return space_.free_bytes;
+}
+
+uint64_t SegmentedLog::RoomBytes() const {
+  if (!free_bytes().has_value()) return UINT64_MAX;
+  return space_.free_bytes + space_.reserve_bytes +
+         (unneeded_.size() + emptied_.size()) * segment_bytes_;
+}
+
+void SegmentedLog::BeginWrite(const Room& room) {
+  DISTDB_CHECK(has_pending() && !write_.has_value(), "one write at a time");
+  WriteWork work{
+      .frames = {.offset = FileBytes(), .trims = !is_left_, .room = room},
+      .writer = written_,
+      .records = frames_.size(),
+      .names = std::exchange(names_pending_, Token(0)),
+      .index_bytes = std::exchange(pending_index_bytes_, 0)};
+  work.writer.Seal(0, pending_);
+  // The reserve has no room for unused ends of segments, so a snapshot's write may grow the file.
+  const uint64_t needed = room.give_up ? 1 : pending_.size();
+  const bool fits = !is_left_ && needed <= UnusedBytes();
+  // A segment begins only where all before it is on disk.
+  if (!fits && synced_ == written_.position()) {
+    work.frames.header = written_.HeaderHere(segments_.back().number + 1);
+    // By the time that it has its name.
+    work.frames.header->synced = work.writer.position();
+  }
+  spare_buffer_.clear();
+  work.frames.bytes = std::exchange(pending_, std::move(spare_buffer_));
+  reserve_bytes_ = room.reserve_bytes;
+  write_ = std::move(work);
+}
+
+absl::Status SegmentedLog::EndWrite() {
+  if (!write_.has_value()) return absl::OkStatus();
+  DISTDB_CHECK(write_->result.has_value(), "the write was tried");
+  WriteWork work = *std::exchange(write_, std::nullopt);
+  spare_buffer_ = std::move(work.frames.bytes);
+  space_ = committer_.space();
+  is_short_of_room_ |= work.frames.room.give_up || !work.result->ok();
+  if (!work.result->ok()) {
+    DropPending();
+    return *work.result;
+  }
+  if (const std::optional<SegmentHeader>& header = work.frames.header) {
+    last_file_ = committer_.file();
+    draft_ = true;
+    is_left_ = false;
+    segments_.push_back(*header);
+    files_.SetLast(header->number, last_file_.get());
+    values_.Add(*header);
+    freeable_bytes_ = values_.CountValuelessBytes();
+  }
+  if (work.names != Token(0))
+    values_.NoteNamed(written_.position(), work.names);
+  if (work.index_bytes > 0)
+    values_.NoteIndex(written_.position(), work.index_bytes);
+  written_ = work.writer;
+  written_frames_ = work.records;
+  return absl::OkStatus();
 }
 
 absl::Status SegmentedLog::Write(const Room& room) {
   if (pending_.empty()) return absl::OkStatus();
-  LogWriter writer = written_;
-  writer.Seal(0, pending_);
-  const auto write = [&] { return TryWrite(room); };
-  const absl::Status status =
-      room.give_up ? reserve_.MakeRoomFor(write) : write();
-  is_short_of_room_ |= room.give_up || absl::IsResourceExhausted(status);
-  if (status.ok()) {
-    if (names_pending_ != Token(0))
-      values_.NoteNamed(written_.position(),
-                        std::exchange(names_pending_, Token(0)));
-    if (pending_index_bytes_ > 0)
-      values_.NoteIndex(written_.position(),
-                        std::exchange(pending_index_bytes_, 0));
-    written_ = writer;
-    written_frames_ = frames_.size();
-    pending_.clear();
-  } else if (absl::IsResourceExhausted(status)) {
-    DropPending();
-  }
-  return status;
-}
-
-absl::Status SegmentedLog::TryWrite(const Room& room) {
-  // A backlog of entries must not use up the segment that cleaning has borrowed.
-  if (values_.IsCleaning() || values_.usage().freeable_bytes > 0) {
-    const absl::Status kept = reserve_.Recall(DemandOf(room));
-    if (!kept.ok()) return kept;
-  }
-  // The reserve has no room for unused ends of segments, so a snapshot's write may grow the file.
-  const uint64_t needed = room.give_up ? 1 : pending_.size();
-  const bool fits = !is_left_ && FileBytes() + needed <= file_size_;
-  // A segment begins only where all before it is on disk.
-  const bool may_begin = synced_ == written_.position();
-  if (fits || !may_begin) {
-    const bool is_freeing =
-        first_needed_ > segments_.front().number || !unneeded_.empty();
-    if (!is_freeing) reserve_.Grow(DemandOf(room));
-    return WriteToLast();
-  }
-  if (room.give_up) return BeginSegment();
-  return reserve_.Lend(
-      DemandOf(room),
-      SegmentFileBytes(segment_bytes_, kSegmentHeaderBytes + pending_.size()),
-      [this] { return BeginSegment(); });
-}
-
-LogReserve::Demand SegmentedLog::DemandOf(const Room& room) const {
-  return {.room = room,
-          .is_small = pending_.size() <= kSmallWriteBytes,
-          .has_records = first_pending() != Token(0),
-          .is_cleaning = values_.IsCleaning(),
-          .has_many_values = HasManyValues()};
-}
-
-absl::Status SegmentedLog::WriteToLast() {
-  const uint64_t used = FileBytes();
-  const absl::Status status = file_->Write(used, pending_);
-  if (status.ok()) return FillAhead(used + pending_.size());
-  if (!absl::IsResourceExhausted(status)) return status;
-  filled_ = 0;
-  // Some of it may be there. Where even cutting it off needs room, the next
-  // write goes over it.
-  const absl::Status cut = file_->Truncate(used);
-  if (!cut.ok()) return absl::IsResourceExhausted(cut) ? status : cut;
-  const absl::Status room = file_->Reserve(file_size_);
-  return room.ok() || absl::IsResourceExhausted(room) ? status : room;
-}
-
-absl::Status SegmentedLog::FillAhead(uint64_t used) {
-  if (used <= filled_ || pending_.size() > kSmallWriteBytes) {
-    return absl::OkStatus();
-  }
-  const uint64_t end = (used + kFillBytes) / kBlockBytes * kBlockBytes;
-  filled_ = std::min(end, file_size_);
-  if (filled_ <= used) return absl::OkStatus();
-  const absl::Status status =
-      file_->Write(used, std::string(filled_ - used, '\0'));
-  // Where there is no room for them, it goes without.
-  return absl::IsResourceExhausted(status) ? absl::OkStatus() : status;
-}
-
-absl::Status SegmentedLog::BeginSegment() {
-  SegmentHeader header = written_.HeaderHere(segments_.back().number + 1);
-  header.synced = end();  // By the time that it has its name.
-  const std::string bytes = absl::StrCat(EncodeSegmentHeader(header), pending_);
-  const uint64_t size = SegmentFileBytes(segment_bytes_, bytes.size());
-  absl::StatusOr<std::unique_ptr<File>> file =
-      directory_->Create(kSegmentDraftName);
-  if (!file.ok()) return file.status();
-  absl::Status status = (*file)->Reserve(size);
-  if (status.ok()) status = (*file)->Write(0, bytes);
-  if (!status.ok()) {
-    file->reset();
-    const absl::Status removed = directory_->Remove(kSegmentDraftName);
-    return removed.ok() ? status : removed;
-  }
-  // The segment may stay for long, and a large write may have left much of it unused.
-  if (has_values_ && !is_left_ && FileBytes() < file_size_ / 16 * 15)
-    file_->Truncate(FileBytes()).IgnoreError();
-  file_ = *std::move(file);
-  file_size_ = size;
-  filled_ = 0;
-  draft_ = true;
-  is_left_ = false;
-  segments_.push_back(header);
-  files_.SetLast(header.number, file_.get());
-  values_.Add(header);
-  return absl::OkStatus();
+  BeginWrite(room);
+  write_->result = committer_.Append(write_->frames);
+  return EndWrite();
 }
 
 void SegmentedLog::Discard(Token before, Token snapshots_before) {
-  if (std::exchange(has_new_snapshot_, false)) reserve_.NoteSnapshot();
   values_.DropRunsBefore(snapshots_before);
   Review(policy_);
   const auto needed = std::lower_bound(
@@ -357,8 +296,8 @@ void SegmentedLog::Discard(Token before, Token snapshots_before) {
   }
 }
 
-void SegmentedLog::TakeDiscarded() {
-  while (segments_.front().number < mark_.mark().first) {
+void SegmentedLog::RetireBefore(uint64_t first) {
+  while (segments_.front().number < first) {
     const uint64_t number = segments_.front().number;
     segments_.pop_front();
     if (values_.Retire(number, segments_.front().begin))
@@ -370,122 +309,113 @@ void SegmentedLog::TakeDiscarded() {
          frames_.front().position < segments_.front().begin) {
     frames_.pop_front();
     --written_frames_;
+    if (write_.has_value()) --write_->records;
   }
+  freeable_bytes_ = values_.CountValuelessBytes();
 }
 
-absl::Status SegmentedLog::BeginSync(bool mark) {
-  work_ = SyncWork();
-  work_.removes_all = is_short_of_room_;
-  work_.position = written_.position();
-  work_.data = work_.position > synced_;
-  if (draft_) work_.name = SegmentName(segments_.back().number);
+void SegmentedLog::BeginSync(bool mark) {
+  DISTDB_CHECK(!write_.has_value() || synced_ == written_.position(),
+               "a refused write leaves nothing to sync");
+  const bool begins = write_.has_value() && write_->frames.header.has_value();
+  const uint64_t position =
+      (write_.has_value() ? write_->writer : written_).position();
+  work_ = {.position = position,
+           .has_values = has_values_,
+           .reserve_bytes = reserve_bytes_,
+           .measures = std::exchange(wants_measurement_, false)};
+  if (draft_ || begins)
+    work_.name = SegmentName(segments_.back().number + (begins ? 1 : 0));
   // A segment without a name is not there yet.
-  const uint64_t first =
-      std::min(first_needed_, segments_.back().number - (draft_ ? 1 : 0));
+  work_.first = std::max(
+      segments_.front().number,
+      std::min(first_needed_, segments_.back().number - (draft_ ? 1 : 0)));
   // An emptied segment also waits for a mark: that vouches for the snapshot which does without it.
-  const bool makes_room = first > mark_.mark().first || !emptied_.empty();
-  if (makes_room || (mark && mark_lags_)) {
-    absl::Status status =
-        SetMark(std::max(first, mark_.mark().first), synced_, makes_room);
-    if (!status.ok()) return status;
-    TakeDiscarded();
+  work_.makes_room =
+      work_.first > committer_.mark().mark().first || !emptied_.empty();
+  work_.sets_mark = work_.makes_room || (mark && mark_lags());
+  if (work_.makes_room) RetireBefore(work_.first);
+  work_.mark = (mark || unneeded_.size() > removable_) &&
+               (work_.sets_mark || committer_.mark().HasUnsynced());
+  // Writes wait for the sync, and a removal can take 10 ms. So a sync removes only one segment more
+  // than it begins.
+  work_.removals_max =
+      is_short_of_room_
+          ? SIZE_MAX
+          : Lowered<size_t>(Knob::kRemovedSegments, work_.name.empty() ? 1 : 2);
+}
+
+absl::Status SegmentedLog::WriteFiles() {
+  if (write_.has_value()) {
+    const absl::Status& written =
+        write_->result.emplace(committer_.Append(write_->frames));
+    if (!written.ok() && !absl::IsResourceExhausted(written)) return written;
+    if (!written.ok()) work_.position = synced_;
   }
-  // One that lags has to be written before a sync of it means anything.
-  work_.mark = (mark || unneeded_.size() > removable_) && !mark_lags_ &&
-               mark_.HasUnsynced();
-  return absl::OkStatus();
+  if (!work_.sets_mark) return absl::OkStatus();
+  return committer_.SetMark(work_.first, synced_, work_.has_values,
+                            work_.makes_room);
 }
 
-absl::Status SegmentedLog::GiveName() const {
-  if (work_.name.empty()) return absl::OkStatus();
-  const absl::Status status = directory_->Rename(kSegmentDraftName, work_.name);
-  lacks_name_ = absl::IsResourceExhausted(status);
-  return status.ok() ? directory_->Sync() : status;
-}
-
-absl::Status SegmentedLog::Sync() const {
-  mark_synced_ = lacks_name_ = false;
+absl::Status SegmentedLog::SyncFiles() {
   absl::Status status;
-  if (work_.data) status = file_->Sync();
-  if (status.ok()) status = GiveName();
-  if (lacks_name_) status = absl::OkStatus();  // EndSync makes room for it.
-  if (status.ok() && work_.mark) {
-    status = mark_file_->Sync();
-    mark_synced_ = status.ok();
-    if (absl::IsResourceExhausted(status)) status = absl::OkStatus();
+  if (work_.position > synced_) status = committer_.SyncSegment(work_.name);
+  // One that lags has to be written before a sync of it means anything.
+  if (status.ok() && work_.mark && !mark_lags()) {
+    status = committer_.SyncMark();
+    work_.is_mark_synced = !mark_lags();
   }
-  for (size_t i = 0; i < Removals() && status.ok(); ++i) {
-    status = RemoveUnneeded(*directory_, unneeded_[i]);
-  }
+  const size_t removals = std::min(
+      work_.is_mark_synced ? unneeded_.size() : removable_, work_.removals_max);
+  for (; work_.removed < removals && status.ok(); ++work_.removed)
+    status = RemoveUnneeded(*directory_, unneeded_[work_.removed]);
   return status;
 }
 
-// Writes wait for the sync, and a removal can take 10 ms. So a sync removes only one segment more
-// than it begins.
-size_t SegmentedLog::Removals() const {
-  const size_t removable = mark_synced_ ? unneeded_.size() : removable_;
-  if (work_.removes_all) return removable;
-  return std::min(removable, Lowered<size_t>(Knob::kRemovedSegments,
-                                             work_.name.empty() ? 1 : 2));
+absl::Status SegmentedLog::MarkSynced() {
+  const SyncMark& mark = committer_.mark().mark();
+  absl::Status status;
+  // If the newer slot of the mark is damaged, the other one must not name a removed segment.
+  if (mark.synced != work_.position || mark_lags() || work_.removed > 0)
+    status = committer_.SetMark(work_.first, work_.position, work_.has_values);
+  if (work_.measures || work_.removed > 0)
+    committer_.KeepReserve(work_.reserve_bytes);
+  return status;
 }
 
-absl::Status SegmentedLog::EndSync() {
-  if (lacks_name_) {
-    const absl::Status named =
-        reserve_.MakeRoomFor([this] { return GiveName(); });
-    if (!named.ok()) return named;
-  }
+absl::Status SegmentedLog::Sync() {
+  absl::Status status = WriteFiles();
+  if (status.ok()) status = SyncFiles();
+  return status.ok() ? MarkSynced() : status;
+}
+
+void SegmentedLog::EndSync() {
+  DISTDB_CHECK(!write_.has_value(), "EndWrite comes first");
+  if (work_.position > synced_ && !work_.name.empty()) draft_ = false;
   synced_ = work_.position;
   written_.MarkSynced(synced_);
   if (!moves_.empty() && moves_.back().position < synced_) {
     for (const Move& move : std::exchange(moves_, {}))
       values_.Place(move.value, move.position);
   }
-  if (!work_.name.empty()) draft_ = false;
-  if (mark_synced_) {
-    mark_.MarkSynced();
-    removable_ = unneeded_.size();
-  } else if (work_.mark) {
-    mark_lags_ = true;
-  }
-  const size_t removed = Removals();
-  for (size_t i = 0; i < removed; ++i) unneeded_.pop_front();
-  removable_ -= removed;
-  if (removed > 0 && unneeded_.empty()) is_short_of_room_ = false;
-  // If the newer slot of the mark is damaged, the other one must not name a removed segment.
-  if (mark_.mark().synced == synced_ && !mark_lags_ && removed == 0)
-    return absl::OkStatus();
-  return SetMark(mark_.mark().first, synced_);
-}
-
-absl::Status SegmentedLog::SetMark(uint64_t first, uint64_t synced,
-                                   bool makes_room) {
-  const auto write = [&] {
-    SyncMarkWriter next = mark_;
-    const SyncMarkWriter::Update update =
-        next.Write(first, synced, has_values_);
-    absl::Status status = mark_file_->Write(update.offset, update.bytes);
-    if (status.ok()) mark_ = next;
-    return status;
-  };
-  const absl::Status status =
-      makes_room ? reserve_.MakeRoomFor(write) : write();
-  mark_lags_ = absl::IsResourceExhausted(status);
-  return mark_lags_ ? absl::OkStatus() : status;
+  space_ = committer_.space();
+  if (work_.is_mark_synced) removable_ = unneeded_.size();
+  for (size_t i = 0; i < work_.removed; ++i) unneeded_.pop_front();
+  removable_ -= work_.removed;
+  if (work_.removed > 0 && unneeded_.empty()) is_short_of_room_ = false;
 }
 
 bool SegmentedLog::HasUnsyncedMark() const {
-  return mark_.HasUnsynced() || mark_lags_ || !unneeded_.empty() ||
-         !emptied_.empty() || first_needed_ > mark_.mark().first;
+  return committer_.mark().HasUnsynced() || mark_lags() || !unneeded_.empty() ||
+         !emptied_.empty() || first_needed_ > committer_.mark().mark().first;
 }
 
 absl::Status SegmentedLog::Close() {
-  absl::Status status = BeginSync(true);
-  if (status.ok()) status = Sync();
-  if (status.ok()) status = EndSync();
-  if (!status.ok() || mark_lags_) return status;
-  status = mark_file_->Sync();
-  return absl::IsResourceExhausted(status) ? absl::OkStatus() : status;
+  BeginSync(/*mark=*/true);
+  const absl::Status status = Sync();
+  if (!status.ok()) return status;
+  EndSync();
+  return mark_lags() ? status : committer_.SyncMark();
 }
 
 const SegmentedLog::Frame* SegmentedLog::FindFrame(Token token) const {

@@ -6,21 +6,19 @@
 //
 // A loop turn adds any number of records, and then
 //
-//   log.Write(…)       one write, in one segment, which is begun if the last
+//   log.BeginWrite(…)  one write, in one segment, which is begun if the last
 //                      one has no room
 //   log.BeginSync(…)   then Sync, on any thread, beside everything else here
-//   log.EndSync()      when Sync has returned OK: what had been written before
-//                      BeginSync is durable, and the mark says so before
-//                      anybody is told
+//   log.EndWrite()     when Sync has returned OK: the write is durable, or the
+//   log.EndSync()      disk has refused it. The mark says so before anybody is told
 //
-// A segment is begun only where room for a snapshot is left beside it, in
-// reserve (log_reserve.h); that is given up for a snapshot which is to make
-// room on a full disk, and some of it where the folder has no room for a name.
+// Only Sync changes files (log_committer.h), so nothing else waits for a write
+// to the disk. A segment is begun only where it leaves enough of the reserve.
 //
 // It also holds the store's long values, which stay in the records that brought them. Their
 // segments outlive Discard, until Clean has copied what is left in them (value_segments.h).
 //
-// One sync at a time. After an error of any of these, but for a Write that is
+// One sync at a time. After an error of any of these, but for a write that is
 // ResourceExhausted, the process must end: the kernel may have dropped what it
 // was given, and a second call would lie.
 //
@@ -50,12 +48,11 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "core/log/directory.h"
+#include "core/log/log_committer.h"
 #include "core/log/log_format.h"
 #include "core/log/log_reader.h"
-#include "core/log/log_reserve.h"
 #include "core/log/log_writer.h"
 #include "core/log/segment_files.h"
-#include "core/log/sync_mark.h"
 #include "core/log/value_segments.h"
 #include "core/payload.h"
 #include "core/record.h"
@@ -84,17 +81,27 @@ class SegmentedLog final : public ValueLog {
   // numbers its records from 1.
   void Add(const Record& record);
 
-  using Room = LogReserve::Room;
+  using Room = LogRoom;
 
-  // Writes what was added. ResourceExhausted when the disk took nothing of it:
-  // the log is as before, and what was added is forgotten.
+  // Hands what was added to the next Sync. Requires has_pending(), and that all before is synced.
+  void BeginWrite(const Room& room);
+  // ResourceExhausted when the disk took nothing of it: the log is as before, and all that was
+  // added is forgotten, also since BeginWrite. OK if there was none.
+  absl::Status EndWrite();
+  bool is_write_refused() const {
+    return write_.has_value() &&
+           !write_->result.value_or(absl::OkStatus()).ok();
+  }
+  // Both at once and without a sync, for a caller that may wait for the disk.
   absl::Status Write(const Room& room);
   absl::Status Write() { return Write(Room{}); }
 
-  // See LogReserve.
-  void RefillReserve(const Room& room) { reserve_.Refill(DemandOf(room)); }
-  void AllowOverdraft() { reserve_.AllowOverdraft(); }
-  void RevokeOverdraft() { reserve_.RevokeOverdraft(); }
+  // Has the next sync resize the reserve, and measure the free space.
+  void WantMeasurement(uint64_t reserve_bytes) {
+    reserve_bytes_ = reserve_bytes;
+    wants_measurement_ = true;
+  }
+  bool wants_measurement() const { return wants_measurement_; }
 
   // Records with lower tokens are not needed any more. Whole segments of them
   // go with the next syncs: one or two with each, or all at once if the disk is full.
@@ -111,14 +118,6 @@ class SegmentedLog final : public ValueLog {
   // none if `waits` is true for the values that it would read.
   void Clean(absl::FunctionRef<bool(absl::Span<const Value>)> waits =
                  [](absl::Span<const Value>) { return false; });
-  // See ValueSegments::Evict. Returns how many files it will remove.
-  size_t Evict(uint64_t bytes);
-  // At least what stored values keep on disk, as of the last Review.
-  uint64_t ValueBytes() const {
-    return std::max(values_.usage().retired_bytes, values_.usage().live_bytes);
-  }
-  // Whether the disk limits the data, and not memory alone.
-  bool HasManyValues() const { return ValueBytes() > 4 * segment_bytes_; }
   const ValueSegments& values() const { return values_; }
   // Whether it has ever held a stored value.
   bool has_values() const { return has_values_; }
@@ -129,21 +128,28 @@ class SegmentedLog final : public ValueLog {
   bool Place(const Value& value, Token record, size_t offset) override;
   bool HasDamaged() const override { return values_.damaged() > 0; }
   std::vector<Value> Damaged(size_t count_max) override {
-    if (PostponesRepairs()) return {};
     return values_.Damaged(count_max);
   }
   void Repair(const Value& value, absl::string_view bytes) override;
 
   // What the sync covers; with `mark` the mark, too. Requires that none is
   // under way.
-  absl::Status BeginSync(bool mark);
-  absl::Status Sync() const;
-  absl::Status EndSync();
+  void BeginSync(bool mark);
+  absl::Status Sync();
+  void EndSync();
+  // The three steps of Sync, for a simulator that lets other things happen between them.
+  absl::Status WriteFiles();
+  absl::Status SyncFiles();
+  absl::Status MarkSynced();
+  // Whether the sync covers any file, and how much of the log. Neither may be asked during Sync.
+  bool syncs_files() const { return sync_bytes() > 0 || work_.mark; }
+  uint64_t sync_bytes() const { return work_.position - synced_; }
 
+  // These two require that no sync is under way.
   // Whether BeginSync(true) would have something to do with no more records.
   bool HasUnsyncedMark() const;
   // There was no room for the mark.
-  bool mark_lags() const { return mark_lags_; }
+  bool mark_lags() const { return committer_.mark_lags(); }
   // Syncs all of it, so that the next start finds its end vouched for. Requires
   // that no sync is running; one whose EndSync has not come does not matter.
   absl::Status Close();
@@ -168,7 +174,7 @@ class SegmentedLog final : public ValueLog {
 
   // Whether there is something to write.
   bool has_pending() const { return !pending_.empty(); }
-  // The first record that was added since the last Write; 0: there is none.
+  // The first record that is not written; 0: there is none.
   Token first_pending() const {
     return written_frames_ < frames_.size() ? frames_[written_frames_].token
                                             : Token(0);
@@ -186,11 +192,15 @@ class SegmentedLog final : public ValueLog {
   uint64_t position() const { return written_.position(); }
   uint64_t segment_bytes() const { return segment_bytes_; }
   size_t segments() const { return segments_.size(); }
-  uint64_t reserve_bytes() const { return reserve_.bytes(); }
-  // Whether it has borrowed from the reserve, and the disk has had no room to refill it.
-  bool is_on_reserve() const { return reserve_.is_borrowed(); }
-  // Unknown while the reserve is full: then the disk may have free space, too.
-  std::optional<uint64_t> SnapshotRoom() const;
+  // These two are as of the last measurement. The log makes one whenever it allocates or frees.
+  uint64_t reserve_bytes() const { return space_.reserve_bytes; }
+  std::optional<uint64_t> free_bytes() const;
+  // Those two, and the files that are about to be removed.
+  uint64_t RoomBytes() const;
+  // Of the last segment.
+  uint64_t UnusedBytes() const;
+  // What a snapshot would free without any cleaning, as of the last Review or change of segments.
+  uint64_t FreeableBytes() const { return freeable_bytes_; }
   const std::string& path() const { return directory_->path(); }
   std::string PathOf(uint64_t number) const { return files_.PathOf(number); }
 
@@ -206,15 +216,35 @@ class SegmentedLog final : public ValueLog {
     Value value;
     uint64_t position;
   };
-  // Behind the pending frames.
-  uint64_t end() const { return written_.position() + pending_.size(); }
+  // From BeginWrite to EndWrite.
+  struct WriteWork {
+    LogCommitter::Frames frames;
+    LogWriter writer;  // To go on after them.
+    size_t records = 0;
+    Token names;  // See names_pending_.
+    uint64_t index_bytes = 0;
+    std::optional<absl::Status> result;
+  };
   struct SyncWork {
     uint64_t position = 0;  // What is durable when it is done.
-    bool data = false;
-    std::string name;  // That the last segment gets; empty: it has one.
+    std::string name;       // That the last segment gets; empty: it has one.
+    uint64_t first = 0;     // The segment that the mark is to name.
+    bool has_values = false;
+    bool sets_mark = false;   // Before the sync,
+    bool makes_room = false;  // so that files can go.
     bool mark = false;
-    bool removes_all = false;
+    size_t removals_max = 0;
+    uint64_t reserve_bytes = 0;
+    bool measures = false;
+    // Results.
+    bool is_mark_synced = false;
+    size_t removed = 0;
   };
+  // Behind the pending frames.
+  uint64_t end() const {
+    return (write_.has_value() ? write_->writer : written_).position() +
+           pending_.size();
+  }
 
   SegmentedLog(std::unique_ptr<Directory> directory, RecoveredLog& recovered,
                uint64_t segment_bytes);
@@ -229,46 +259,24 @@ class SegmentedLog final : public ValueLog {
 
   // Of the last segment's file, what is written.
   uint64_t FileBytes() const;
-  absl::Status TryWrite(const Room& room);
-  absl::Status WriteToLast();
-  // Writes zeros behind what stands up to `used`, for the next small writes.
-  absl::Status FillAhead(uint64_t used);
-  absl::Status BeginSegment();
-  // Puts the name on disk that the last segment gets, if it gets one.
-  absl::Status GiveName() const;
-  // How many of unneeded_ this sync removes, once it has tried to sync the mark.
-  size_t Removals() const;
-  LogReserve::Demand DemandOf(const Room& room) const;
-  // After an eviction, the deletes need the room first.
-  bool PostponesRepairs() const { return has_evicted_ && is_on_reserve(); }
-  // OK, too, where there is no room for it: then it lags.
-  absl::Status SetMark(uint64_t first, uint64_t synced,
-                       bool makes_room = false);
   // Forgets what was added and not written.
   void DropPending();
-  // Moves what the mark no longer counts in from the lists to unneeded_.
-  void TakeDiscarded();
+  // Retires the segments before that one, and moves those without values to unneeded_.
+  void RetireBefore(uint64_t first);
 
   std::unique_ptr<Directory> directory_;
   const LogIdentity identity_;
   const uint64_t segment_bytes_;
-  LogReserve reserve_;
-  // Since the last Discard. One without a snapshot must not allow another overdraft.
-  bool has_new_snapshot_ = false;
-  bool has_evicted_ = false;  // Since all values could last be read.
+  // During a sync only Sync uses it, and nothing else changes write_ or work_.
+  LogCommitter committer_;
+  LogCommitter::Space space_;
+  uint64_t reserve_bytes_ = 0;  // That is wanted.
+  bool wants_measurement_ = false;
+  uint64_t freeable_bytes_ = 0;
   std::deque<SegmentHeader> segments_;
-  std::unique_ptr<File> file_;  // Of the last one.
-  uint64_t file_size_;
-  uint64_t filled_ = 0;   // Up to here it has been written, not only reserved.
-  bool draft_ = false;    // It has not got its name yet.
-  bool is_left_ = false;  // Nothing more is written to it.
-  std::unique_ptr<File> mark_file_;
-  SyncMarkWriter mark_;
-  bool mark_lags_;
-  // Whether the last Sync has put the mark on disk, where that was asked of it.
-  mutable bool mark_synced_ = false;
-  // Whether the folder had no room for the name of the last segment.
-  mutable bool lacks_name_ = false;
+  std::shared_ptr<const File> last_file_;
+  bool draft_ = false;     // The last segment has not got its name yet.
+  bool is_left_ = false;   // Nothing more is written to it.
   uint64_t first_needed_;  // Segments of lower numbers can go.
   // Files to remove once a mark without them is on disk.
   std::deque<std::string> unneeded_;
@@ -282,6 +290,9 @@ class SegmentedLog final : public ValueLog {
   LogWriter written_;    // To go on after what is written.
   std::string pending_;  // Frames without their seals.
   uint64_t synced_;
+  std::optional<WriteWork> write_;
+  std::string
+      spare_buffer_;  // The bytes of the last write, for their capacity.
   SyncWork work_;
 
   SegmentFiles files_{directory_.get()};

@@ -17,6 +17,7 @@
 #include "core/log/log_format.h"
 #include "core/payload.h"
 #include "core/record.h"
+#include "core/space/budget.h"
 #include "core/testing/folder.h"
 #include "core/types.h"
 
@@ -42,9 +43,9 @@ Record RecordOf(uint64_t token, const std::string& payload) {
 constexpr uint64_t kSegmentBytes = 4096;
 
 absl::Status Sync(SegmentedLog& log) {
-  absl::Status status = log.BeginSync(/*mark=*/false);
-  if (status.ok()) status = log.Sync();
-  if (status.ok()) status = log.EndSync();
+  log.BeginSync(/*mark=*/false);
+  const absl::Status status = log.Sync();
+  if (status.ok()) log.EndSync();
   return status;
 }
 
@@ -167,11 +168,11 @@ TEST_F(SegmentedLogTest, SegmentsAreAsLargeAsToldFromTheBeginning) {
   const std::string payload(1500, 'x');
   const SegmentedLog::Opened opened = Open();
   for (int i = 1; i <= 4; ++i) Commit(*opened.log, i, payload);
+  EXPECT_EQ(disk_.Read(Segments().back()).size(), kSegmentBytes);
   Commit(*opened.log, 5, std::string(10'000, 'y'));
   const std::vector<std::string> names = Segments();
   ASSERT_EQ(names.size(), 3u);
-  EXPECT_EQ(disk_.Read(names[0]).size(), kSegmentBytes);
-  EXPECT_EQ(disk_.Read(names[1]).size(), kSegmentBytes);
+  EXPECT_LT(disk_.Read(names[1]).size(), 3'300u) << "its unused end is freed";
   EXPECT_GT(disk_.Read(names[2]).size(), 10'000u) << "a write is never in two";
 }
 
@@ -210,8 +211,9 @@ TEST_F(SegmentedLogTest, NoSyncRemovesManySegmentsUnlessTheDiskIsFull) {
     size_t most = 0;
     while (log.HasUnsyncedMark()) {
       const size_t before = Segments().size();
-      ASSERT_TRUE(log.BeginSync(/*mark=*/true).ok());
-      ASSERT_TRUE(log.Sync().ok() && log.EndSync().ok());
+      log.BeginSync(/*mark=*/true);
+      ASSERT_TRUE(log.Sync().ok());
+      log.EndSync();
       most = std::max(most, before - Segments().size());
       const uint64_t last = log.FindSynced(0)->header.number;
       EXPECT_TRUE(log.HasFile(last + 1 - Segments().size()));
@@ -248,12 +250,12 @@ TEST_F(SegmentedLogTest, TheLastSegmentCanGoWhenItIsLeft) {
     EXPECT_TRUE(opened.log->IsNeeded(1));
     opened.log->Discard(Token(3));
     EXPECT_FALSE(opened.log->IsNeeded(1));
-    ASSERT_TRUE(opened.log->BeginSync(/*mark=*/false).ok());
+    opened.log->BeginSync(/*mark=*/false);
     EXPECT_TRUE(opened.log->HasFile(1)) << "and a crash may leave it there";
     // Whatever has become of the file.
     ASSERT_TRUE(disk_.NewDirectory()->Remove("log-0000000001").ok());
     ASSERT_TRUE(opened.log->Sync().ok());
-    ASSERT_TRUE(opened.log->EndSync().ok());
+    opened.log->EndSync();
     EXPECT_FALSE(opened.log->HasFile(1));
   }
   EXPECT_EQ(Open().records.size(), 2u);
@@ -285,9 +287,9 @@ TEST_F(SegmentedLogTest, TheMarkAloneIsSyncedWhenNothingElseIs) {
   EXPECT_FALSE(opened.log->HasUnsyncedMark());
   Commit(*opened.log, 1, "x");
   EXPECT_TRUE(opened.log->HasUnsyncedMark());
-  ASSERT_TRUE(opened.log->BeginSync(/*mark=*/true).ok());
+  opened.log->BeginSync(/*mark=*/true);
   ASSERT_TRUE(opened.log->Sync().ok());
-  ASSERT_TRUE(opened.log->EndSync().ok());
+  opened.log->EndSync();
   EXPECT_FALSE(opened.log->HasUnsyncedMark());
 }
 
@@ -347,11 +349,11 @@ TEST_F(SegmentedLogTest, WhatWasAddedDuringASyncVouchesForIt) {
     SegmentedLog& log = *opened.log;
     log.Add(RecordOf(1, "one"));
     ASSERT_TRUE(log.Write().ok());
-    ASSERT_TRUE(log.BeginSync(/*mark=*/false).ok());
+    log.BeginSync(/*mark=*/false);
     log.Add(RecordOf(2, "two"));
     log.Add(RecordOf(3, "three"));
     ASSERT_TRUE(log.Sync().ok());
-    ASSERT_TRUE(log.EndSync().ok());
+    log.EndSync();
     ASSERT_TRUE(log.Write().ok());
     ASSERT_TRUE(Sync(log).ok());
     EXPECT_EQ(*log.Load(Token(3)), RecordOf(3, "three"));
@@ -431,56 +433,46 @@ TEST_F(SegmentedLogTest, AFullDiskTakesNoNewSegmentAndLaterWritesGoOn) {
   EXPECT_EQ(Open().records.size(), 2u);
 }
 
-TEST_F(SegmentedLogTest, ASegmentIsBegunOnlyWithRoomForASnapshotInReserve) {
+TEST_F(SegmentedLogTest, OnlyASnapshotTakesTheReserveBelowItsFloor) {
   const std::string payload(3000, 'x');
-  Folder disk;
-  const auto open = [&] {
-    absl::StatusOr<SegmentedLog::Opened> opened =
-        SegmentedLog::Open(disk.NewDirectory(), kIdentity, kSegmentBytes);
-    EXPECT_TRUE(opened.ok()) << opened.status();
-    return *std::move(opened);
-  };
-  const auto write = [&](SegmentedLog& log, uint64_t token, bool give_up) {
-    log.Add(RecordOf(token, payload));
-    absl::Status status =
-        log.Write({.snapshot_bytes = 5000, .give_up = give_up});
-    if (status.ok()) status = Sync(log);
-    return status.code();
-  };
   uint64_t token = 1;
+  const auto write = [&](SegmentedLog& log, bool give_up) {
+    log.Add(RecordOf(token++, payload));
+    return log.Write({6 * kSegmentBytes, 4 * kSegmentBytes, give_up}).ok() &&
+           Sync(log).ok();
+  };
   {
-    const SegmentedLog::Opened opened = open();
-    EXPECT_EQ(write(*opened.log, token++, false), absl::StatusCode::kOk);
+    const SegmentedLog::Opened opened = Open();
+    EXPECT_TRUE(write(*opened.log, false));
     EXPECT_EQ(opened.log->reserve_bytes(), 0u) << "the first is there anyway";
-    EXPECT_EQ(write(*opened.log, token++, false), absl::StatusCode::kOk);
-    EXPECT_EQ(opened.log->reserve_bytes(), 4 * kSegmentBytes);
-    EXPECT_EQ(disk.Read("log.reserve").size(), 4 * kSegmentBytes);
-    disk.SetCapacity(disk.used());
-    EXPECT_EQ(write(*opened.log, token++, false),
-              absl::StatusCode::kResourceExhausted);
+    EXPECT_TRUE(write(*opened.log, false));
+    EXPECT_EQ(disk_.Read("log.reserve").size(), 6 * kSegmentBytes);
+    disk_.SetCapacity(disk_.used());
+    EXPECT_TRUE(write(*opened.log, false) && write(*opened.log, false));
+    EXPECT_FALSE(write(*opened.log, false));
   }
   // Over a restart, too.
-  const SegmentedLog::Opened opened = open();
-  EXPECT_EQ(opened.log->reserve_bytes(), 4 * kSegmentBytes);
-  token = opened.log->last().value() + 1;
-  for (int i = 0; i < 5; ++i) {
-    EXPECT_EQ(write(*opened.log, token++, true), absl::StatusCode::kOk);
-  }
-  EXPECT_EQ(opened.log->reserve_bytes(), 0u);
-  EXPECT_EQ(write(*opened.log, token++, true),
-            absl::StatusCode::kResourceExhausted);
-  // What the snapshot has made free is kept for the next one before anything.
-  opened.log->Discard(Token(token - 2));
-  ASSERT_TRUE(Sync(*opened.log).ok());
-  EXPECT_EQ(write(*opened.log, token++, false),
-            absl::StatusCode::kResourceExhausted);
-  EXPECT_EQ(opened.log->reserve_bytes(), 4 * kSegmentBytes);
-  disk.SetCapacity(disk.used() + kSegmentBytes);
-  EXPECT_EQ(write(*opened.log, token++, false), absl::StatusCode::kOk);
+  const SegmentedLog::Opened opened = Open();
+  SegmentedLog& log = *opened.log;
+  EXPECT_EQ(log.RoomBytes() / kSegmentBytes, 4u);
+  token = log.last().value() + 1;
+  EXPECT_FALSE(write(log, false));
+  for (int i = 0; i < 5; ++i) EXPECT_TRUE(write(log, true));
+  EXPECT_EQ(log.reserve_bytes(), 0u);
+  EXPECT_FALSE(write(log, true));
+  // What the snapshot has freed is kept for the next one at once.
+  log.Discard(Token(token - 2));
+  ASSERT_TRUE(Sync(log).ok());
+  EXPECT_EQ(log.reserve_bytes(), 6 * kSegmentBytes);
+  EXPECT_TRUE(write(log, false));
 }
 
-TEST_F(SegmentedLogTest, ASnapshotFitsItsReserveWhateverTheSizeOfItsRecords) {
+TEST_F(SegmentedLogTest, ASnapshotFitsTheFloorWhateverTheSizeOfItsRecords) {
   constexpr uint64_t kSnapshotBytes = 40 * kSegmentBytes;
+  const uint64_t floor = space::Budget({.segment_bytes = kSegmentBytes,
+                                        .snapshot_bytes = kSnapshotBytes,
+                                        .freeable_bytes = kSnapshotBytes})
+                             .floor_bytes();
   for (uint64_t size = 900; size < 2 * kSegmentBytes; size += 300) {
     Folder disk;
     const SegmentedLog::Opened opened =
@@ -488,7 +480,7 @@ TEST_F(SegmentedLogTest, ASnapshotFitsItsReserveWhateverTheSizeOfItsRecords) {
     const auto write = [&](uint64_t bytes, bool give_up) {
       SegmentedLog& log = *opened.log;
       log.Add(RecordOf(log.last().value() + 1, std::string(bytes, 'x')));
-      return log.Write({kSnapshotBytes, give_up}).ok() && Sync(log).ok();
+      return log.Write({floor, floor, give_up}).ok() && Sync(log).ok();
     };
     ASSERT_TRUE(write(3000, false) && write(3000, false));
     disk.SetCapacity(disk.used());
@@ -497,82 +489,55 @@ TEST_F(SegmentedLogTest, ASnapshotFitsItsReserveWhateverTheSizeOfItsRecords) {
   }
 }
 
-TEST_F(SegmentedLogTest, ASnapshotOfTheReportedRoomFitsAShortReserve) {
-  for (uint64_t size = 900; size < 2 * kSegmentBytes; size += 300) {
-    Folder disk;
-    const SegmentedLog::Opened opened =
-        *SegmentedLog::Open(disk.NewDirectory(), kIdentity, kSegmentBytes);
-    SegmentedLog& log = *opened.log;
-    const auto write = [&](uint64_t bytes, const SegmentedLog::Room& room) {
-      log.Add(RecordOf(log.last().value() + 1, std::string(bytes, 'x')));
-      return log.Write(room).ok() && Sync(log).ok();
-    };
-    ASSERT_TRUE(write(3000, {100 * kSegmentBytes}) &&
-                write(3000, {100 * kSegmentBytes}));
-    disk.SetCapacity(disk.used());
-    ASSERT_TRUE(write(10, {200 * kSegmentBytes}));
-    const uint64_t room = log.SnapshotRoom().value();
-    ASSERT_GT(room, 100 * kSegmentBytes);
-    const uint64_t framed = size + 64;  // As SnapshotPace counts it.
-    for (uint64_t bytes = framed; bytes <= room; bytes += framed)
-      ASSERT_TRUE(write(size, {room, /*give_up=*/true})) << size;
-  }
-}
-
-TEST_F(SegmentedLogTest, TheReserveGrowsWithTheSnapshotWithinASegment) {
+TEST_F(SegmentedLogTest, TheReserveFollowsTheBudgetWithinASegment) {
   const SegmentedLog::Opened opened = Open();
   SegmentedLog& log = *opened.log;
-  const auto write = [&](size_t bytes, uint64_t snapshot_bytes) {
+  const auto write = [&](size_t bytes, uint64_t segments) {
     log.Add(RecordOf(log.last().value() + 1, std::string(bytes, 'x')));
-    return log.Write({snapshot_bytes}).ok() && Sync(log).ok();
+    return log.Write({segments * kSegmentBytes}).ok() && Sync(log).ok();
   };
-  ASSERT_TRUE(write(3000, 1) && write(3000, 1));
-  ASSERT_TRUE(write(10, 10 * kSegmentBytes));
-  EXPECT_GT(log.reserve_bytes(), 10 * kSegmentBytes);
-  EXPECT_FALSE(log.is_on_reserve());
-  disk_.SetCapacity(disk_.used());
-  ASSERT_TRUE(write(10, 12 * kSegmentBytes));
-  EXPECT_TRUE(log.is_on_reserve());
+  ASSERT_TRUE(write(3000, 1) && write(3000, 1) && write(10, 10));
+  EXPECT_EQ(log.reserve_bytes(), 10 * kSegmentBytes);
+  disk_.SetCapacity(disk_.used() + kSegmentBytes);
+  ASSERT_TRUE(write(10, 20));
+  EXPECT_EQ(log.RoomBytes(), 11 * kSegmentBytes);
+  log.WantMeasurement(2 * kSegmentBytes);
+  ASSERT_TRUE(Sync(log).ok());
+  EXPECT_EQ(log.free_bytes(), 9 * kSegmentBytes);
 }
 
-// Replicas also discard without a snapshot, and do so again and again while their disk is full.
-class OverdraftTest : public SegmentedLogTest {
- protected:
-  void SetUp() override {
-    ASSERT_TRUE(Write(RecordKind::kEcho) && Write(RecordKind::kEcho));
-    disk_.SetCapacity(disk_.used());
+TEST_F(SegmentedLogTest, OnlySyncChangesFilesAndARefusalDropsLaterRecordsToo) {
+  uint64_t kept = 0;
+  {
+    const SegmentedLog::Opened opened = Open();
+    SegmentedLog& log = *opened.log;
+    uint64_t token = 0;
+    const auto add = [&] {
+      log.Add(RecordOf(++token, std::string(3000, 'x')));
+    };
+    for (int round = 0; round < 12; ++round) {
+      const bool is_full = round % 3 == 2;
+      disk_.SetCapacity(is_full ? disk_.used() : 1'000'000);
+      uint64_t operations = disk_.operations();
+      add();
+      log.BeginWrite({});
+      log.BeginSync(/*mark=*/true);
+      add();
+      EXPECT_EQ(disk_.operations(), operations);
+      ASSERT_TRUE(log.Sync().ok());
+      operations = disk_.operations();
+      EXPECT_EQ(log.EndWrite().ok(), !is_full);
+      log.EndSync();
+      EXPECT_EQ(disk_.operations(), operations);
+      EXPECT_EQ(log.has_pending(), !is_full);
+      if (is_full) continue;
+      EXPECT_TRUE(log.Load(Token(token - 1)).ok());
+      ASSERT_TRUE(log.Write().ok() && Sync(log).ok());
+      kept += 2;
+    }
   }
-  // One record fills a segment.
-  bool Write(RecordKind kind, bool give_up = false) {
-    Record record = RecordOf(++token_, std::string(3000, 'x'));
-    record.kind = kind;
-    log_.Add(record);
-    const SegmentedLog::Room room{
-        .snapshot_bytes = 5000, .give_up = give_up, .may_borrow = true};
-    return log_.Write(room).ok() && Sync(log_).ok();
-  }
-
-  const SegmentedLog::Opened opened_ = Open();
-  SegmentedLog& log_ = *opened_.log;
-  uint64_t token_ = 0;
-};
-
-TEST_F(OverdraftTest, OnlyASnapshotRenewsIt) {
-  ASSERT_TRUE(Write(RecordKind::kEcho));
-  log_.Discard(Token(1));
-  EXPECT_FALSE(Write(RecordKind::kEcho));
-  ASSERT_TRUE(Write(RecordKind::kSnapshotEnd, /*give_up=*/true));
-  log_.Discard(Token(1));
-  EXPECT_TRUE(Write(RecordKind::kEcho));
-  log_.Discard(Token(1));
-  EXPECT_FALSE(Write(RecordKind::kEcho));
-}
-
-TEST_F(OverdraftTest, AnUnlimitedOneOutlastsADiscard) {
-  log_.AllowOverdraft();
-  ASSERT_TRUE(Write(RecordKind::kEcho));
-  log_.Discard(Token(1));
-  EXPECT_TRUE(Write(RecordKind::kEcho) && Write(RecordKind::kEcho));
+  disk_.SetCapacity(1'000'000);
+  EXPECT_EQ(Open().records.size(), kept);
 }
 
 TEST_F(SegmentedLogTest, TheReserveHasRoomForTheNameOfASegment) {
@@ -582,7 +547,7 @@ TEST_F(SegmentedLogTest, TheReserveHasRoomForTheNameOfASegment) {
     const SegmentedLog::Opened opened = Open();
     Commit(*opened.log, 1, payload);
     opened.log->Add(RecordOf(2, payload));
-    ASSERT_TRUE(opened.log->Write({.snapshot_bytes = 1}).ok());
+    ASSERT_TRUE(opened.log->Write({.reserve_bytes = 3 * kSegmentBytes}).ok());
     const uint64_t reserve = opened.log->reserve_bytes();
     disk_.SetCapacity(disk_.used());
     const absl::Status synced = Sync(*opened.log);
@@ -609,7 +574,7 @@ TEST_F(SegmentedLogTest, OnAFullCopyOnWriteDiskTheMarkLagsBehind) {
     const SegmentedLog::Opened opened = open();
     for (uint64_t i = 1; i <= 3; ++i) Commit(*opened.log, i, payload);
     opened.log->Add(RecordOf(4, payload));
-    ASSERT_TRUE(opened.log->Write({.snapshot_bytes = 1}).ok());
+    ASSERT_TRUE(opened.log->Write({.reserve_bytes = 3 * kSegmentBytes}).ok());
     disk.SetCapacity(disk.used());
     ASSERT_TRUE(Sync(*opened.log).ok());
     EXPECT_TRUE(opened.log->mark_lags());
@@ -638,9 +603,11 @@ TEST_F(SegmentedLogTest, RemovalGoesOnWhileTheMarkLagsBehind) {
   log.Add(RecordOf(21, "v"));
   ASSERT_TRUE(log.Write().ok());
   for (int i = 0; i < 19; ++i) {
-    ASSERT_TRUE(log.BeginSync(/*mark=*/true).ok() && log.Sync().ok());
+    log.BeginSync(/*mark=*/true);
+    ASSERT_TRUE(log.WriteFiles().ok() && log.SyncFiles().ok());
     disk_.SetCapacity(disk_.used());  // Another program takes what was freed.
-    ASSERT_TRUE(log.EndSync().ok());
+    ASSERT_TRUE(log.MarkSynced().ok());
+    log.EndSync();
     ASSERT_TRUE(log.mark_lags());
   }
   EXPECT_EQ(Segments().size(), 1u);
@@ -694,9 +661,9 @@ TEST_F(SegmentedLogTest, WithoutAnyRoomItIsOpenedRightAfterANewSegment) {
         Commit(*opened.log, 1, "x");
         opened.log->Add(RecordOf(2, std::string(2 * kSegmentBytes, 'y')));
         ASSERT_TRUE(opened.log->Write().ok());
-        ASSERT_TRUE(opened.log->BeginSync(/*mark=*/false).ok());
+        opened.log->BeginSync(/*mark=*/false);
         if (loses_name) disk.FailSyncAfter(1);
-        ASSERT_EQ(opened.log->Sync().ok(), !loses_name);
+        ASSERT_EQ(opened.log->SyncFiles().ok(), !loses_name);
       }
       disk.EndProcess();
       disk.SetCapacity(disk.used());

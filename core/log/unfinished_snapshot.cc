@@ -97,7 +97,7 @@ absl::Status DropUnfinishedSnapshot(Directory& directory,
       status = directory.Remove(SegmentName(log.segments.back().number));
     if (!status.ok()) break;
     log.segments.pop_back();
-    reserve.TakeBackSegment();
+    reserve.Approach(reserve.bytes() + segment_bytes);
   }
   if (status.ok()) status = directory.Sync();
   if (status.ok()) {

@@ -198,19 +198,16 @@ bool ValueSegments::IsMostlyIndex(const Segment& segment) const {
          segment.header.number != segments_.rbegin()->first;
 }
 
-std::vector<uint64_t> ValueSegments::Evict(uint64_t bytes) {
-  std::vector<uint64_t> evicted;
-  for (auto& [number, segment] : segments_) {
-    if (bytes == 0 || !segment.end.has_value()) break;
-    if (segment.bytes() == 0) continue;
-    bytes -= std::min(bytes, segment.bytes());
-    segment.end = segment.header.begin;
-    for (Value::Shared* const value : segment.values)
-      NoteDamaged(segment, *value, {});
-    files_.Close(number);
-    evicted.push_back(number);
+uint64_t ValueSegments::CountValuelessBytes() const {
+  uint64_t bytes = 0;
+  const Segment* previous = nullptr;
+  for (const auto& [number, segment] : segments_) {
+    if (previous != nullptr && previous->values.empty())
+      bytes +=
+          previous->end.value_or(segment.header.begin) - previous->header.begin;
+    previous = &segment;
   }
-  return evicted;
+  return bytes;
 }
 
 void ValueSegments::Clean(Segment& segment) {

@@ -5,8 +5,7 @@
 // values. To *clean* it, the log copies these to its end. Retired segments need not be consecutive,
 // so the emptiest one is cleaned first, and values that never change are never copied.
 //
-// Invariant: a segment stays while a handle refers to it, or a run of a snapshot that is kept,
-// unless it is evicted.
+// Invariant: a segment stays while a handle refers to it, or a run of a snapshot that is kept.
 
 #ifndef DISTDB_CORE_LOG_VALUE_SEGMENTS_H_
 #define DISTDB_CORE_LOG_VALUE_SEGMENTS_H_
@@ -37,7 +36,7 @@ class ValueSegments final : public Value::Source {
   struct Policy {
     uint64_t snapshot_bytes = 0;  // About what the next one takes.
     bool is_short_of_room = false;
-    uint64_t free_bytes = 0;  // Of the disk, if it is short.
+    uint64_t free_bytes = 0;  // For copies, if it is short.
     // No snapshot is being written, so copies do not land between its records.
     bool is_between_snapshots = false;
   };
@@ -88,14 +87,13 @@ class ValueSegments final : public Value::Source {
   // As of the last Review.
   const Usage& usage() const { return usage_; }
   bool WantsSnapshot() const { return wants_snapshot_; }
+  // Of the segments without a value, except for the last one. Takes a step for each.
+  uint64_t CountValuelessBytes() const;
 
   bool IsCleaning() const { return cleaned_ != nullptr; }
   // The next values of that segment. None: it is done, until the next Review.
   std::vector<Value> NextToMove(size_t bytes_max);
   void StopCleaning() { cleaned_ = nullptr; }
-  // Gives up the oldest retired segments, of at least that size, and returns them. Their values
-  // count as damaged, so that those which stay in use are fetched from peers.
-  std::vector<uint64_t> Evict(uint64_t bytes);
 
   // All values leave that segment, however full it is.
   void NoteCorrupted(uint64_t number);

@@ -44,8 +44,11 @@ class ValueSegmentsTest : public ::testing::Test {
   }
 
   bool Commit() {
-    return log_->Write(room_).ok() && log_->BeginSync(/*mark=*/true).ok() &&
-           log_->Sync().ok() && log_->EndSync().ok();
+    if (!log_->Write(room_).ok()) return false;
+    log_->BeginSync(/*mark=*/true);
+    if (!log_->Sync().ok()) return false;
+    log_->EndSync();
+    return true;
   }
 
   static std::string BytesOf(int key) {
@@ -237,7 +240,7 @@ TEST_F(ValueSegmentsTest, AnEarlierReleaseRefusesTheMarkBeforeItRemovesAFile) {
 
 TEST_F(ValueSegmentsTest,
        CleaningBorrowsFromTheReserveOfAFullDiskAndRefillsIt) {
-  room_ = {.snapshot_bytes = kFileBytes, .may_borrow = true};
+  room_ = {.reserve_bytes = 8 * kFileBytes, .floor_bytes = 2 * kFileBytes};
   PutAll(200);
   ASSERT_TRUE(Snapshot());
   const uint64_t full = disk_->used();
@@ -245,61 +248,25 @@ TEST_F(ValueSegmentsTest,
   std::erase_if(values_, [](const auto& each) { return each.first % 5 < 3; });
   policy_.is_short_of_room = true;
   ASSERT_TRUE(Settle());
-  EXPECT_TRUE(log_->is_on_reserve());
+  EXPECT_LT(log_->reserve_bytes(), room_.reserve_bytes);
   for (int round = 0; log_->values().WantsSnapshot(); ++round) {
     ASSERT_LT(round, 30);
     ASSERT_TRUE(Snapshot());
   }
-  log_->RefillReserve(room_);
-  EXPECT_FALSE(log_->is_on_reserve());
+  EXPECT_EQ(log_->reserve_bytes(), room_.reserve_bytes);
   EXPECT_LT(disk_->used(), full / 4 * 3);
   Start();
   ExpectAllReadable();
 }
 
-TEST_F(ValueSegmentsTest, BorrowingLeavesTheRoomForASnapshot) {
-  room_ = {.snapshot_bytes = 2 * kFileBytes, .may_borrow = true};
+TEST_F(ValueSegmentsTest, ASegmentCountsAsFreeableOnceItsValuesAreGone) {
   PutAll(100);
-  disk_->SetCapacity(disk_->used());
-  do {
-    log_->Add({.token = log_->last() + 1, .payload = Payload(BytesOf(0))});
-  } while (Commit());
-  EXPECT_GT(log_->reserve_bytes(), room_.snapshot_bytes);
-  room_.give_up = true;
-  EXPECT_TRUE(Snapshot());
-}
-
-TEST_F(ValueSegmentsTest, AsksForNoRepairThatItWouldDrop) {
-  room_ = {.snapshot_bytes = 2 * kFileBytes, .may_borrow = true};
-  PutAll(100);
-  disk_->SetCapacity(disk_->used());
-  while (!log_->is_on_reserve()) {
-    log_->Add({.token = log_->last() + 1, .payload = Payload(BytesOf(0))});
-    ASSERT_TRUE(Commit());
-  }
-  ASSERT_GT(log_->Evict(4 * kFileBytes), 0u);
-  EXPECT_TRUE(log_->HasDamaged());
-  EXPECT_TRUE(log_->Damaged(1).empty());
-  ASSERT_TRUE(Settle());
-  log_->RefillReserve(room_);
-  EXPECT_EQ(log_->Damaged(1).size(), 1u);
-}
-
-TEST_F(ValueSegmentsTest, EvictionFreesSpaceAndLeavesValuesThatCanBeRepaired) {
-  for (const bool restarts : {false, true}) {
-    PutAll();
-    const uint64_t before = disk_->used();
-    EXPECT_GE(log_->Evict(2 * kFileBytes), 2u);
-    ASSERT_TRUE(Settle());
-    EXPECT_LT(disk_->used(), before - kFileBytes);
-    if (restarts) Start();
-    EXPECT_GT(CountUnreadable(), 0u);
-    for (const Value& value : log_->Damaged(kKeys))
-      log_->Repair(value, BytesOf(value.digest().bytes[0]));
-    ASSERT_TRUE(Settle() && Snapshot());
-    Start();
-    ExpectAllReadable();
-  }
+  log_->Review(policy_);
+  EXPECT_LT(log_->FreeableBytes(), kFileBytes);
+  const uint64_t bytes = log_->bytes();
+  values_.clear();
+  log_->Review(policy_);
+  EXPECT_GT(log_->FreeableBytes() + 2 * kFileBytes, bytes);
 }
 
 TEST_F(ValueSegmentsTest, AValueWrittenDuringASnapshotDoesNotKeepThatOnDisk) {

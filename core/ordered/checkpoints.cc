@@ -26,29 +26,13 @@ namespace {
 // Those of observers' requests lie between.
 constexpr int kOptionalRank = -1;
 constexpr int kMandatoryRank = 64;
-// So long a node without room waits for its latest checkpoint to become stable.
-constexpr Duration kStabilityWait = 10 * kSecond;
-
-// A full disk has reserved room for one checkpoint. If the others have deleted most data since,
-// this node's own may not fit, and would use up the room for theirs.
-bool PrefersTransfer(const NodeState& node, const Attestations& attestations) {
-  const SnapshotWriter& writer = node.wal.snapshots();
-  const Attestation* const best =
-      writer.IsMakingRoom() ? attestations.FindBest() : nullptr;
-  if (best == nullptr) return false;
-  const std::optional<State> state =
-      ReadState(best->state.bytes(), node.config.nodes);
-  return state.has_value() && state->size.has_value() &&
-         *state->size < writer.BytesMax() / 2;
-}
 
 }  // namespace
 
 bool Checkpoints::CanStart(bool soon) const {
   return (writer_.MayBegin() || (soon && writer_.IsSettling())) &&
          !transfer_.IsVerified() && !node_.configuration.IsJoining() &&
-         !node_.configuration.pending().has_value() &&
-         (is_due_ || !PrefersTransfer(node_, attestations_));
+         !node_.configuration.pending().has_value();
 }
 
 void Checkpoints::NoteApplied(const Entry& entry, uint64_t bytes_before) {
@@ -120,16 +104,6 @@ void Checkpoints::NoteStateBytes(size_t bytes) {
   writer_.NoteState(
       bytes, log_.entries().bytes() > node_.config.retained_memory_bytes_max,
       !legacy::IsReadOnly(node_.configuration));
-  // On a full disk, a checkpoint from before the deletes may not fit. Another one begins at once.
-  if (writer_.IsMakingRoom() && rank_ == kOptionalRank &&
-      !transfer_.IsWriting() && bytes < writer_.BytesMax() / 4)
-    Abort();
-}
-
-void Checkpoints::Defer(bool is_deferred) {
-  deferred_since_ = is_deferred ? std::min(deferred_since_, node_.now) : kNever;
-  writer_.Defer(is_deferred, /*may_give_up=*/rank_ == kOptionalRank &&
-                                 !transfer_.IsWriting());
 }
 
 bool Checkpoints::MayRequest() const {
@@ -142,14 +116,22 @@ bool Checkpoints::MayRequest() const {
 Time Checkpoints::NextDeadline() const {
   // A node that is about to write a checkpoint would skip its own request.
   const bool is_idle = writer_.MayBegin() && !is_due_ && !writer_.IsOverdue();
-  return OwesCommonCheckpoint() && is_idle && !writer_.is_deferred() &&
-                 MayRequest()
-             ? requests_.RetryAt()
-             : kNever;
+  return OwesCommonCheckpoint() && is_idle && MayRequest() ? requests_.RetryAt()
+                                                           : kNever;
 }
 
-void Checkpoints::FreeSpace(bool is_short) {
-  if (is_short) short_until_ = node_.now + CheckpointRequests::kPeriod;
+void Checkpoints::HandleReclaim(const Reclaim& reclaim, Effects& effects) {
+  if (reclaim.is_urgent) writer_.Hurry();
+  // Peers cause checkpoints too, and the disk may have no room for a second one.
+  if (reclaim.is_short() || !node_.configuration.IsVoter())
+    short_until_ = node_.now + CheckpointRequests::kPeriod;
+  if (reclaim.is_short()) Shed(reclaim.need == Reclaim::Need::kStuck, effects);
+  if (!reclaim.wants_snapshot) return;
+  WantSpace();
+  MaybeStart(effects);
+}
+
+void Checkpoints::WantSpace() {
   CompactLog();
   const bool member_lags =
       (node_.others() & node_.peers.up()) != node_.others() ||
@@ -158,20 +140,19 @@ void Checkpoints::FreeSpace(bool is_short) {
   writer_.WantSpace();
 }
 
-// The latest checkpoint may have begun before the disk filled, and have used up the reserve.
-void Checkpoints::ShedIfFull(Effects& effects) {
-  if (!node_.wal.journal().full() && !writer_.is_deferred()) return;
+// The latest checkpoint may have begun before the node was short of space.
+void Checkpoints::Shed(bool is_stuck, Effects& effects) {
+  if (empty()) return;
   const Index latest = latest_index();
   // No further checkpoint fits, so if the others have taken theirs elsewhere, none becomes stable.
   const NodeSet committed = node_.quorums().voters.Where([&](NodeId voter) {
     return voter == node_.self() || node_.peers.CommitIndexOf(voter) >= latest;
   });
-  if (writer_.is_deferred() && node_.now >= deferred_since_ + kStabilityWait &&
-      committed.size() > 2 * node_.quorums().faults)
+  if (is_stuck && committed.size() > 2 * node_.quorums().faults)
     forced_index_ = latest;
   // An older one that a peer is downloading would keep all later records on disk.
   store_.Clean(std::max(replicated_index(), forced_index_), node_.now,
-               /*idle_time=*/0);
+               is_stuck || node_.wal.journal().full() ? 0 : IdleTime());
   if (CoveredIndex() < latest) return AskForAttestations(effects);
   if (std::exchange(shed_index_, latest) != latest) {
     pinned_ = pinned_if_shed_;
@@ -184,9 +165,6 @@ void Checkpoints::MaybeStart(Effects& effects) {
   if (!OwesCommonCheckpoint()) requests_.ResetBackoff();
   if (node_.now >= NextDeadline()) requests_.WantAndBackOff();
   requests_.MaybePropose(effects);
-  if (rank_ == kOptionalRank && !transfer_.IsWriting() &&
-      PrefersTransfer(node_, attestations_))
-    Abort();
   if ((!is_due_ && !writer_.IsOverdue()) || !CanStart()) return;
   const Configuration& configuration = node_.configuration;
   State state{.place = log_.chain().PlaceAt(log_.applied_index()),
@@ -417,15 +395,6 @@ void Checkpoints::HandleLoaded(const Record& record, Effects& effects) {
 }
 
 void Checkpoints::HandleLoadFailed(Token token, Effects& effects) {
-  if (token == LoadFailed::kLastRoom) {
-    short_until_ = node_.now + CheckpointRequests::kPeriod;
-    return ShedIfFull(effects);
-  }
-  if (token == LoadFailed::kFreeSpace || token == LoadFailed::kShortOfSpace) {
-    FreeSpace(token == LoadFailed::kShortOfSpace ||
-              !node_.configuration.IsVoter());
-    return MaybeStart(effects);
-  }
   if (token != Token(0) && !store_.NoteUnread(token)) return;
   writer_.Want();  // A new checkpoint replaces the unreadable one.
   MaybeStart(effects);

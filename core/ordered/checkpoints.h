@@ -36,6 +36,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "core/effects.h"
+#include "core/event.h"
 #include "core/node_set.h"
 #include "core/ordered/attestations.h"
 #include "core/ordered/checkpoint_requests.h"
@@ -85,7 +86,6 @@ class Checkpoints {
   void NoteReadmission(const Entry& entry);
   // See Replicator::NoteStateBytes.
   void NoteStateBytes(size_t bytes);
-  void Defer(bool is_deferred);
   // Takes a mandatory one at the applied index.
   void TakeHere();
   // The index of the last mandatory one among the committed entries that are not applied, or 0.
@@ -121,6 +121,7 @@ class Checkpoints {
   }
   void HandleLoaded(const Record& record, Effects& effects);
   void HandleLoadFailed(Token token, Effects& effects);
+  void HandleReclaim(const Reclaim& reclaim, Effects& effects);
 
   // Finds the stable checkpoint. Returns false if f + 1 nodes contradict a local
   // one: then a bit has flipped here, in memory or on the way to the disk.
@@ -137,7 +138,7 @@ class Checkpoints {
             pieces_written_, requested_since_, last_request_at_,
             taken_on_request_, applied_at_, requests_, short_until_, sheds_,
             shed_index_, pinned_, pinned_if_shed_, discarded_,
-            next_pinned_if_shed_, forced_index_, deferred_since_);
+            next_pinned_if_shed_, forced_index_);
   }
 
  private:
@@ -150,8 +151,8 @@ class Checkpoints {
   void Start(const State& state, bool is_local, Effects& effects);
   void Abort();
   bool MayRequest() const;
-  void FreeSpace(bool is_short);
-  void ShedIfFull(Effects& effects);
+  void WantSpace();
+  void Shed(bool is_stuck, Effects& effects);
   void AskForAttestations(Effects& effects) const;
   void TakeIfAskedForLong();
   void Clean() { store_.Clean(replicated_index(), node_.now, IdleTime()); }
@@ -192,7 +193,6 @@ class Checkpoints {
   Token pinned_if_shed_;
   // The last checkpoint up to which a full disk has made this node compact, stable or not.
   Index forced_index_ = 0;
-  Time deferred_since_ = kNever;
   // The oldest checkpoint, and whether that index was compacted, at the last discard since then.
   std::pair<Token, bool> discarded_;
   // The checkpoint being written.

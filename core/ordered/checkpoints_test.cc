@@ -60,7 +60,7 @@ TEST_F(CheckpointsTest, OneThatIsUnderWayKeepsWhatTheLastHasShed) {
   };
   AcceptEntries(2);
   const Token first = log_.entries().RecordOf(1);
-  checkpoints_.HandleLoadFailed(LoadFailed::kLastRoom, effects_);
+  checkpoints_.HandleReclaim({Reclaim::Need::kShort}, effects_);
   begin_at(1);
   Store store;
   bool last = false;
@@ -77,48 +77,6 @@ TEST_F(CheckpointsTest, OneThatIsUnderWayKeepsWhatTheLastHasShed) {
   node_.wal.snapshots().GiveUp();
   checkpoints_.DiscardRecords(effects_);
   EXPECT_GT(effects_.discard_before, first);
-}
-
-TEST_F(CheckpointsTest, OnAFullDiskOneIsGivenUpOnceMostOfItsStateIsDeleted) {
-  SnapshotWriter& writer = node_.wal.snapshots();
-  checkpoints_.NoteStateBytes(1'000'000);
-  writer.Want();
-  checkpoints_.MaybeStart(effects_);
-  checkpoints_.NoteStateBytes(1'000);
-  ASSERT_TRUE(writer.is_under_way());
-  writer.Refuse(node_.wal.journal().FirstPending(), node_.now);
-  checkpoints_.NoteStateBytes(500'000);
-  EXPECT_TRUE(writer.is_under_way());
-  checkpoints_.NoteStateBytes(1'000);
-  EXPECT_FALSE(writer.is_under_way());
-  EXPECT_TRUE(writer.IsMakingRoom());
-}
-
-TEST_F(CheckpointsTest, AFullDiskKeepsItsReserveForAMuchSmallerLaterOne) {
-  SnapshotWriter& writer = node_.wal.snapshots();
-  const auto attest = [&](int voter, Index index, uint64_t bytes) {
-    State state{.place = {.index = index}, .sessions = log_.applied_sessions()};
-    state.size = bytes;
-    attestations_.Add(NodeId(voter), {index, 1, Payload(WriteState(state))});
-    checkpoints_.MaybeStart(effects_);
-  };
-  checkpoints_.NoteStateBytes(1'000'000);
-  writer.Want();
-  checkpoints_.MaybeStart(effects_);
-  writer.Refuse(node_.wal.journal().FirstPending(), node_.now);
-  attest(1, 5, 900'000);
-  attest(2, 5, 900'000);
-  attest(1, 6, 100'000);  // One voter alone may be Byzantine.
-  ASSERT_TRUE(writer.is_under_way());
-  attest(2, 6, 100'000);
-  EXPECT_FALSE(writer.is_under_way());
-
-  node_.wal.Tick(node_.wal.journal().NextDeadline(), effects_);
-  Sync();
-  ASSERT_TRUE(writer.IsOverdue());
-  EXPECT_FALSE(checkpoints_.IsOverdue());
-  attestations_.Clear();
-  EXPECT_TRUE(checkpoints_.IsOverdue());
 }
 
 }  // namespace

@@ -60,14 +60,6 @@ struct Draft {
     return bytes;
   }
 
-  // The last of the entries after `index` that begin within `bytes`.
-  Index EndOf(Index index, uint64_t bytes) const {
-    index = std::max(index, fork.index);
-    for (uint64_t sum = 0; index < last() && sum < bytes;)
-      sum += At(++index).entry.payload.size();
-    return index;
-  }
-
   // Moves the fork forward, over entries that the local log keeps.
   void SkipTo(Index index) {
     while (fork.index < index && !items.empty()) {

@@ -82,6 +82,10 @@ class Engine final : public Replicator {
   }
   void HandleLoadFailed(Token token, Effects& effects) override {
     checkpoints_.HandleLoadFailed(token, effects);
+    UpdateTimers();
+  }
+  void HandleReclaim(const Reclaim& reclaim, Effects& effects) override {
+    checkpoints_.HandleReclaim(reclaim, effects);
     checkpoints_.DiscardRecords(effects);
     UpdateTimers();
   }
@@ -102,12 +106,8 @@ class Engine final : public Replicator {
   void NoteStateBytes(size_t bytes) override {
     checkpoints_.NoteStateBytes(bytes);
   }
-  void DeferSnapshots(bool is_deferred) override {
-    checkpoints_.Defer(is_deferred);
-  }
-  void NoteDiskRoom(uint64_t bytes) override { node_.wal.NoteRoom(bytes); }
-  size_t SnapshotBytesMax() const override {
-    return node_.wal.snapshots().BytesMax();
+  bool IsWritingSnapshot() const override {
+    return node_.wal.snapshots().is_under_way();
   }
   bool WantsEntries() const override { return checkpoints_.WantsEntries(); }
   SnapshotPoint SnapshotOf() const override { return checkpoints_.Point(); }

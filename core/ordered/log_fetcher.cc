@@ -640,9 +640,11 @@ void LogFetcher::ContinueOrFinish(Effects& effects) {
     bypasses_until_ = node_.now + kBypassTime;
     NoteVote();
   }
-  const Index committed =
-      std::min(target.commit_index,
-               draft_.EndOf(node_.log.last_index(), node_.wal.BurstBytesMax()));
+  const Index appended =
+      node_.wal.TakesEntries()
+          ? draft_.last()
+          : std::max(node_.log.last_index(), draft_.fork.index);
+  const Index committed = std::min(target.commit_index, appended);
   if (committed < target.commit_index) {
     interrupted_ = draft_;  // The next fetch resumes it.
     draft_.items.resize(committed - draft_.fork.index);

@@ -160,11 +160,6 @@ bool NormalCase::AppendOrdered(const Message& message, Effects& effects) {
               .payload = message.payload};
   if (entry.IsWrite() && wal_.snapshots().IsMakingRoom()) return false;
   if (wal_.journal().IsBackedUp()) return false;
-  const sequence::Log& entries = log_.entries();
-  if (entry.IsWrite() &&
-      entries.BytesBetween(std::max(entries.durable(), entries.base()), last) >
-          wal_.BurstBytesMax())
-    return false;
   if (node_.ConfigurationEndsAt(last) ||
       !node_.validator.CanFollow(entry, log_.entries().sessions()) ||
       !node_.validator.PassesOnArrival(entry)) {

@@ -36,20 +36,6 @@ uint64_t Wal::PinnedBytes() const {
   return next == offsets_.end() ? 0 : durable_bytes_ - next->second;
 }
 
-void Wal::Tick(Time now, Effects& effects) {
-  if (journal_.full()) refused_at_ = durable_bytes_;
-  journal_.HandleTick(now, effects);
-}
-
-uint64_t Wal::BurstBytesMax() const {
-  // That checkpoint needs the whole reserve.
-  if (snapshots_.IsMakingRoom() && snapshots_.is_under_way()) return 0;
-  if (journal_.full()) return Journal::kSmallBurstBytes;
-  const uint64_t taken =
-      refused_at_.has_value() ? durable_bytes_ - *refused_at_ : UINT64_MAX;
-  return std::clamp(taken, Journal::kSmallBurstBytes, journal_.BurstBytesMax());
-}
-
 void Wal::CountBytes(const Record& record) {
   constexpr uint64_t kHeaderBytes = 64;
   if (offsets_.empty() ||
@@ -60,8 +46,6 @@ void Wal::CountBytes(const Record& record) {
     offsets_[record.token] = durable_bytes_;
   }
   durable_bytes_ += kHeaderBytes + record.payload.size();
-  // What goes into the reserve does not show that the disk has room.
-  if (snapshots_.IsMakingRoom()) refused_at_ = durable_bytes_;
 }
 
 bool Wal::Recover(const Record& record) {

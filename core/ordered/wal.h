@@ -63,11 +63,13 @@ class Wal {
 
   // Returns the next record that is durable now that `token` is.
   std::optional<Record> PopDurable(Token token);
-  void Tick(Time now, Effects& effects);
-  // The most that one fetch should append, since a retry needs room for all that was refused. After
-  // a refusal it starts small, and doubles as the disk takes it.
-  uint64_t BurstBytesMax() const;
-  void NoteRoom(uint64_t bytes) { journal_.set_room_bytes(bytes); }
+  void Tick(Time now, Effects& effects) { journal_.HandleTick(now, effects); }
+  // Whether fetched entries may be appended. A retry needs room for all that was refused, and a
+  // checkpoint that makes room needs the whole reserve.
+  bool TakesEntries() const {
+    return !journal_.full() && !journal_.IsBackedUp() &&
+           !(snapshots_.IsMakingRoom() && snapshots_.is_under_way());
+  }
 
   uint64_t appended_entries() const { return entries_.appended; }
   // The highest commit index in the records of this process, and in the durable ones.
@@ -94,7 +96,7 @@ class Wal {
 
   void Fields(auto& archive) {
     archive(journal_, snapshots_, values_, entries_, seals_, view_records_,
-            commit_, durable_bytes_, refused_at_, offsets_);
+            commit_, durable_bytes_, offsets_);
   }
 
  private:
@@ -122,7 +124,7 @@ class Wal {
   Count view_records_;
   Count commit_;
   uint64_t durable_bytes_ = 0;
-  std::optional<uint64_t> refused_at_;  // What that was at the last refusal.
+
   // What that was before some of the records.
   std::map<Token, uint64_t> offsets_;
 };

@@ -113,7 +113,6 @@ void Engine::HandleTick(Time now, Effects& effects) {
     receiver_.Abort();
     snapshotter_.MaybeStart(effects);
   }
-  snapshotter_.Tick(effects);
   if (receiver_.PollValues()) {
     snapshotter_.WriteReceived(effects);
     snapshotter_.MaybeStart(effects);
@@ -336,15 +335,21 @@ void Engine::HandleLoaded(const Record& record, Effects& effects) {
   sender_.HandleLoaded(record, effects);
 }
 
-void Engine::HandleLoadFailed(Token token, Effects& effects) {
-  if (token == LoadFailed::kShortOfSpace) {
-    shed_index_ = node_.log.applied_index();
-    node_.wal.snapshots().WantSpace();
-    return snapshotter_.MaybeStart(effects);
+void Engine::HandleReclaim(const Reclaim& reclaim, Effects& effects) {
+  if (reclaim.is_urgent) node_.wal.snapshots().Hurry();
+  if (reclaim.is_short()) {
+    DiscardCovered(
+        reclaim.need == Reclaim::Need::kStuck || node_.wal.journal().full(),
+        effects);
   }
-  if (token == LoadFailed::kLastRoom) return DiscardCovered(effects);
-  if (token == Token(0) || token == LoadFailed::kFreeSpace)
-    return snapshotter_.Request(effects);
+  if (!reclaim.wants_snapshot) return;
+  if (reclaim.is_short()) shed_index_ = node_.log.applied_index();
+  node_.wal.snapshots().WantSpace();
+  snapshotter_.MaybeStart(effects);
+}
+
+void Engine::HandleLoadFailed(Token token, Effects& effects) {
+  if (token == Token(0)) return snapshotter_.Request(effects);
   if (token == LoadFailed::kRecoveredEntry) return CompactRecovered(effects);
   if (const auto follower = sender_.HandleLoadFailed(token)) {
     replication_.SendSnapshot(*follower, effects);
@@ -365,12 +370,12 @@ void Engine::CompactRecovered(Effects& effects) {
 }
 
 // That log was kept for lagging members, or a crash right after the snapshot's end has left it.
-void Engine::DiscardCovered(Effects& effects) {
+void Engine::DiscardCovered(bool cancels_transfer, Effects& effects) {
   const Index covered = snapshotter_.latest().index;
   if (covered == 0 || node_.wal.snapshots().is_under_way()) return;
   if (const StoredSnapshot* const sent = sender_.snapshot();
       sent != nullptr && sent->number != snapshotter_.latest().number) {
-    if (!node_.wal.journal().full()) return;
+    if (!cancels_transfer) return;
     sender_.Cancel();  // The follower gets the latest one instead.
   }
   if (covered > node_.log.entries().base()) node_.log.Compact(covered);
@@ -537,8 +542,7 @@ void Engine::InstallSnapshot(Effects& effects) {
 // --- Queries ---
 
 Time Engine::NextDeadline() const {
-  if (node_.wal.values().HasOutcome() || snapshotter_.must_resume())
-    return node_.now;
+  if (node_.wal.values().HasOutcome()) return node_.now;
   Time next =
       std::min({node_.wal.journal().NextDeadline(), proposer_.NextDeadline(),
                 receiver_.AbortAt(), reads_.NextDeadline()});

@@ -73,6 +73,7 @@ class Engine final : public Replicator {
   void HandlePersistFailed(Token token, Effects& effects) override;
   void HandleLoaded(const Record& record, Effects& effects) override;
   void HandleLoadFailed(Token token, Effects& effects) override;
+  void HandleReclaim(const Reclaim& reclaim, Effects& effects) override;
   void HandlePeerUp(NodeId peer, Effects& effects) override;
   void HandlePeerDown(NodeId peer) override;
   void HandleRoundTrip(NodeId peer, Duration time) override;
@@ -88,12 +89,8 @@ class Engine final : public Replicator {
     return node_.wal.snapshots().IsMakingRoom();
   }
   void NoteStateBytes(size_t bytes) override;
-  void DeferSnapshots(bool is_deferred) override {
-    snapshotter_.Defer(is_deferred);
-  }
-  void NoteDiskRoom(uint64_t bytes) override { node_.wal.NoteRoom(bytes); }
-  size_t SnapshotBytesMax() const override {
-    return node_.wal.snapshots().BytesMax();
+  bool IsWritingSnapshot() const override {
+    return node_.wal.snapshots().is_under_way();
   }
   bool WantsEntries() const override { return snapshotter_.WantsEntries(); }
   SnapshotPoint SnapshotOf() const override { return snapshotter_.Point(); }
@@ -171,8 +168,8 @@ class Engine final : public Replicator {
   // Every member has the log up to `replicated`.
   void Compact(Index replicated);
   void CompactRecovered(Effects& effects);
-  // For LoadFailed::kLastRoom: frees all that the latest snapshot covers, without a new one.
-  void DiscardCovered(Effects& effects);
+  // Frees all that the latest snapshot covers, without a new one.
+  void DiscardCovered(bool cancels_transfer, Effects& effects);
   void CompleteSnapshot(Effects& effects);
   void InstallSnapshot(Effects& effects);
 

@@ -52,15 +52,6 @@ class Snapshotter {
     if (receiver_.IsExpected() && !writer_.IsMakingRoom()) return;
     if (writer_.IsDue() && !receiver_.IsActive()) StartLocal(effects);
   }
-  void Defer(bool is_deferred) {
-    must_resume_ |= writer_.is_deferred() && !is_deferred;
-    writer_.Defer(is_deferred, /*may_give_up=*/!receiver_.IsActive());
-  }
-  // After a deferral, Tick is due at once: an urgent snapshot holds back the writes that start one.
-  bool must_resume() const { return must_resume_; }
-  void Tick(Effects& effects) {
-    if (std::exchange(must_resume_, false)) MaybeStart(effects);
-  }
   // Takes a snapshot soon, however little the log has grown.
   void Request(Effects& effects);
   // Writes the next part of the snapshot being received.
@@ -72,7 +63,7 @@ class Snapshotter {
   }
 
   void Fields(auto& archive) {
-    archive(latest_, writing_, parts_written_, latest_pinned_, must_resume_);
+    archive(latest_, writing_, parts_written_, latest_pinned_);
   }
 
  private:
@@ -88,7 +79,6 @@ class Snapshotter {
   size_t parts_written_ = 0;
   // What the latest snapshot has pinned, while the compactor holds the pin of a later one.
   std::optional<Token> latest_pinned_;
-  bool must_resume_ = false;
 };
 
 }  // namespace distdb::raft

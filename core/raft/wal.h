@@ -60,7 +60,6 @@ class Wal {
   // The duration of the last fsync if it was slow but did not hang; else 0.
   Duration slow_sync() const { return slow_sync_; }
 
-  void NoteRoom(uint64_t bytes) { journal_.set_room_bytes(bytes); }
   const Journal& journal() const { return journal_; }
   // Snapshots are written into the same log.
   SnapshotWriter& snapshots() { return snapshots_; }

@@ -100,14 +100,14 @@ bool MemoryGate::Admits(const Command& command, uint64_t used,
   const size_t added = BytesAdded(command);
   const size_t all = added + copies_.BytesOf(command);
   if (all == 0) return true;
-  if (added > 0 && ShortOfDisk().has_value()) return false;
+  if (ShortOfDisk().has_value()) return false;
   MemoryOf tightest = Tightest(used);
   if (restores || added == 0) tightest.max += tightest.max / 4;
   return all + zero_bytes_ + copies_.bytes() <= tightest.room();
 }
 
 void MemoryGate::NoteRefused(const Command& command) {
-  const size_t bytes = BytesAdded(command) + copies_.BytesOf(command);
+  const size_t bytes = BytesKept(command);
   // A larger one does not show that the store is full.
   if (bytes <= max_ / 2) refused_bytes_ = bytes;
 }
@@ -119,12 +119,6 @@ NodeSet MemoryGate::VotersShortOfDisk() const {
       nodes.Insert(node);
   }
   return nodes & voters_;
-}
-
-bool MemoryGate::IsClusterShortOfDisk() const {
-  const int tolerated =
-      quorum_->size() > 1 ? quorum_->size() - 1 : (voters_.size() - 1) / 2;
-  return VotersShortOfDisk().size() > tolerated;
 }
 
 std::optional<NodeId> MemoryGate::ShortOfDisk() const {
@@ -139,7 +133,9 @@ std::optional<NodeId> MemoryGate::ShortOfDisk() const {
   const int quorum = (voters_.size() + quorum_->size() - 1) / 2 + 1;
   const bool are_needed =
       voters_.Where(is_heard).size() - peers.size() < quorum;
-  if (!are_needed && !IsClusterShortOfDisk()) return std::nullopt;
+  const int tolerated =
+      quorum_->size() > 1 ? quorum_->size() - 1 : (voters_.size() - 1) / 2;
+  if (!are_needed && peers.size() <= tolerated) return std::nullopt;
   return *peers.begin();
 }
 
@@ -158,47 +154,34 @@ std::optional<NodeId> MemoryGate::ShortOfMemory(uint64_t used) const {
   return std::nullopt;
 }
 
-std::optional<uint64_t> MemoryGate::ReliefPercent(size_t added_memory,
-                                                  uint64_t max) const {
+bool MemoryGate::MayRelieve(size_t added_memory, uint64_t max) const {
   const KeyHistory& history = *store_->history();
-  if (!history.retention().follows_memory) return std::nullopt;
   // Compacting stored values frees no memory.
-  const size_t in_memory = history.HeapBytes() + added_memory;
-  if (in_memory <= max / 32 &&
-      (history.bytes() <= disk_.segment_bytes || !IsClusterShortOfDisk()))
-    return std::nullopt;
-  return in_memory > max / 2 ? kMemoryHighPercent : kMemoryScarcePercent;
+  return history.retention().follows_memory &&
+         history.HeapBytes() + added_memory > max / 32;
 }
 
 uint64_t MemoryGate::RoomBeforeRelief(uint64_t used,
                                       size_t added_history) const {
   MemoryOf tightest = Tightest(used);
-  const std::optional<uint64_t> percent =
-      ReliefPercent(added_history, tightest.max);
-  if (percent.has_value()) tightest.max = tightest.max / 100 * *percent;
+  if (MayRelieve(added_history, tightest.max))
+    tightest.max = tightest.max / 100 * kMemoryScarcePercent;
   return tightest.room();
 }
 
-std::optional<etcd::Request> MemoryGate::CompleteCompaction(
-    bool has_full_peer) const {
+std::optional<etcd::Request> MemoryGate::CompleteCompaction() const {
   constexpr size_t kLargeRevisionBytes = 64 << 10;
-  const bool refuses_writes = ShortOfDisk().has_value();
-  if (!refuses_writes && !has_full_peer) return std::nullopt;
+  if (!ShortOfDisk().has_value()) return std::nullopt;
   const KeyHistory& history = *store_->history();
-  // A full peer catches up only once the data has shrunk by an eighth.
-  const size_t worthwhile =
-      refuses_writes ? 0 : (store_->bytes() + history.bytes()) / 8;
   const Revision next = history.compacted() + 1;
   // If the next revision is large, somebody may want to undo it, and this would never end.
-  if (history.BytesOf(history.compacted()) <=
-          std::max(kLargeRevisionBytes, worthwhile) ||
+  if (history.BytesOf(history.compacted()) <= kLargeRevisionBytes ||
       history.BytesOf(next) > kLargeRevisionBytes)
     return std::nullopt;
   return etcd::Trim{next};
 }
 
-std::optional<etcd::Request> MemoryGate::Relief(uint64_t used,
-                                                bool has_full_peer) const {
+std::optional<etcd::Request> MemoryGate::Relief(uint64_t used) const {
   const KeyHistory* const history = store_->history();
   // A stalled node could only forward the entry, and its shortage must not cost all their history.
   if (history == nullptr || disk_.is_stalled) return std::nullopt;
@@ -208,13 +191,10 @@ std::optional<etcd::Request> MemoryGate::Relief(uint64_t used,
     if (retained > history->compacted()) return etcd::Trim{retained};
   }
   const MemoryOf tightest = Tightest(used);
-  const std::optional<uint64_t> percent =
-      ReliefPercent(/*added_memory=*/0, tightest.max);
-  const bool is_needed =
-      percent.has_value() &&
-      (tightest.percent() >= *percent || IsClusterShortOfDisk() ||
-       ShortOfMemory(used).has_value());
-  if (!is_needed) return CompleteCompaction(has_full_peer);
+  const bool is_scarce = tightest.percent() >= kMemoryScarcePercent ||
+                         ShortOfMemory(used).has_value();
+  if (!is_scarce || !MayRelieve(/*added_memory=*/0, tightest.max))
+    return CompleteCompaction();
   // The newer half stays, for watches that lag, unless that is only the current revision.
   const Revision first = history->FirstWithin(history->bytes() / 2);
   return etcd::Trim{first < history->now() ? first : history->now() + 1};

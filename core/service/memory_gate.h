@@ -15,9 +15,9 @@
 // does not: a few bytes stand for a long value. So these count until they are answered, or have
 // timed out. So do the values that an MVCC history duplicates (pending_copies.h).
 //
-// Where values stay in the write-ahead log, a nearly full disk is a shortage too. Deletes and
-// compactions still fit, and free it. But one such disk is a fault that the others tolerate: it
-// refuses writes at its own node only, and at most completes a client's compaction.
+// A disk without room for more data (core/space/budget.h) is a shortage too. But one such disk is a
+// fault that the others tolerate: it refuses writes at its own node only, and at most completes a
+// client's compaction.
 //
 // What all nodes accept until they hear of each other goes beyond the limit, and so
 // do deletes, snapshots and the like: memory_limit.h says what is left for them.
@@ -55,9 +55,7 @@ struct MemoryOf {
   uint64_t percent() const { return max == 0 ? 100 : 100 * used / max; }
 };
 
-// From here on a history of half the limit is compacted. Below, a large delete can be undone.
-inline constexpr uint64_t kMemoryHighPercent = 80;
-// From so much on an operator is warned.
+// From so much on an operator is warned, and the history is compacted.
 inline constexpr uint64_t kMemoryScarcePercent = 90;
 // From here on writes are refused: what is left is too little for them.
 inline constexpr uint64_t kMemoryFullPercent = 99;
@@ -93,8 +91,6 @@ class MemoryGate {
     bool is_short = false;
     // It is full or hangs.
     bool is_stalled = false;
-    // Of the log. Compacting a smaller history would free no segment.
-    uint64_t segment_bytes = 0;
   };
   void NoteDisk(Disk own, NodeSet voters) {
     disk_ = own;
@@ -103,6 +99,10 @@ class MemoryGate {
   // A member whose disk has no room for more data.
   std::optional<NodeId> ShortOfDisk() const;
 
+  // What the command may add to the store and its history, behind the writes in flight.
+  size_t BytesKept(const Command& command) const {
+    return BytesAdded(command) + copies_.BytesOf(command);
+  }
   // A restore, and a command that adds only history, may exceed the limit by a quarter.
   bool Admits(const Command& command, uint64_t used,
               bool restores = false) const;
@@ -116,10 +116,9 @@ class MemoryGate {
   void Disarm() { refused_bytes_ = 0; }
 
   // An etcd::Trim that frees history, where that has crowded out data. All replicas apply it, so
-  // they stay equal whatever their own memory is. `has_full_peer`: a peer's disk takes no writes.
+  // they stay equal whatever their own memory is.
   // A history whose size limit the operator has set does not give way: writes are refused instead.
-  std::optional<etcd::Request> Relief(uint64_t used,
-                                      bool has_full_peer = false) const;
+  std::optional<etcd::Request> Relief(uint64_t used) const;
   // How much more memory may be used before that, or before writes are refused. Requires a history,
   // which is about to take `added_history` more of it.
   uint64_t RoomBeforeRelief(uint64_t used, size_t added_history) const;
@@ -146,15 +145,12 @@ class MemoryGate {
   };
 
   NodeSet VotersShortOfDisk() const;
-  // Whether those are more than the cluster tolerates.
-  bool IsClusterShortOfDisk() const;
   std::optional<NodeId> ShortOfMemory(uint64_t used) const;
   // A compaction keeps the values that its own revision has deleted. If a disk needs their space,
   // returns the entry that compacts one more revision.
-  std::optional<etcd::Request> CompleteCompaction(bool has_full_peer) const;
-  // From how much memory in use the history is compacted, if at all, once it has grown so much.
-  std::optional<uint64_t> ReliefPercent(size_t added_memory,
-                                        uint64_t max) const;
+  std::optional<etcd::Request> CompleteCompaction() const;
+  // Whether nodes may compact the history, and that frees enough once it has grown so much.
+  bool MayRelieve(size_t added_memory, uint64_t max) const;
   // The peer that completes a weak quorum, in ascending order of `measure`.
   std::optional<MemoryOf> LeastBelieved(
       absl::FunctionRef<uint64_t(const MemoryOf&)> measure) const;

@@ -196,24 +196,22 @@ TEST_F(FullStoreTest, HistoryGivesWayToDataAndKeepsItsNewerPart) {
 
 TEST_F(FullStoreTest, ANodeProposesNoCompactionUntilItsDiskWorksAgain) {
   for (int i = 0; i < 5; ++i) PutTenth("k");
-  for (const bool is_short : {false, true}) {
-    for (const bool is_stalled : {true, false}) {
-      gate_.NoteDisk({.is_short = is_short, .is_stalled = is_stalled},
-                     NodeSet::Of(kSelf));
-      EXPECT_EQ(gate_.Relief(is_short ? 0 : kLarge).has_value(), !is_stalled);
-    }
+  for (const bool is_stalled : {true, false}) {
+    gate_.NoteDisk({.is_stalled = is_stalled}, NodeSet::Of(kSelf));
+    EXPECT_EQ(gate_.Relief(kLarge).has_value(), !is_stalled);
   }
 }
 
-TEST_F(FullStoreTest, HistoryGivesWayOnAFullDiskHoweverLargeMemoryIs) {
+TEST_F(FullStoreTest, AFullDiskCompactsNoHistoryAndAdmitsNoCopyOfAValue) {
   MemoryGate gate(kSelf, uint64_t{1} << 40, &kAnyPeer, &store_);
   for (int key = 0; key < 20; ++key)
-    Apply(etcd::Put{std::to_string(key), std::string(1 << 20, 'x')});
-  Apply(etcd::DeleteRange{{"0", "a"}});
-  EXPECT_FALSE(gate.Relief(0).has_value());
+    Apply(etcd::Put{"k", std::string(1 << 20, 'x')});
+  const Transaction persist{
+      .operations = {{.kind = OperationKind::kPersist, .key = "k"}}};
+  EXPECT_TRUE(gate.Admits(persist, 0));
   gate.NoteDisk({.holds_values = true, .is_short = true}, NodeSet::Of(kSelf));
-  Apply(gate.Relief(0).value());
-  EXPECT_EQ(store_.history()->bytes(), 0u);
+  EXPECT_FALSE(gate.Relief(0).has_value());
+  EXPECT_FALSE(gate.Admits(persist, 0));
 }
 
 TEST_F(FullStoreTest, WhatTheLastRevisionHasDeletedIsFreedToo) {
@@ -224,9 +222,10 @@ TEST_F(FullStoreTest, WhatTheLastRevisionHasDeletedIsFreedToo) {
   EXPECT_EQ(store_.history()->bytes(), 0u);
 }
 
-TEST_F(FullStoreTest, AFullPeerCompletesACompactionAndLosesNoLargeRevision) {
-  const auto relief = [&](bool has_full_peer) {
-    return gate_.Relief(0, has_full_peer);
+TEST_F(FullStoreTest, AShortDiskCompletesACompactionAndLosesNoLargeRevision) {
+  const auto relief = [&](bool is_short) {
+    gate_.NoteDisk({.is_short = is_short}, NodeSet::Of(kSelf));
+    return gate_.Relief(0);
   };
   const auto delete_and_compact = [&] {
     for (const char* key : {"a", "b", "c", "keep"}) PutTenth(key);
@@ -344,9 +343,6 @@ TEST_F(FullStoreTest, NoShortageCompactsWhatAnOperatorsRetentionKeeps) {
     MemoryGate of_peer(kSelf, 100 * kLarge, &kAnyPeer, &store_);
     of_peer.Hear({NodeId(1), kLarge, kLarge}, "key");
     expect(of_peer, 0);
-    MemoryGate of_disk(kSelf, 100 * kLarge, &kAnyPeer, &store_);
-    of_disk.NoteDisk({.is_short = true}, NodeSet::Of(kSelf));
-    expect(of_disk, 0);
   }
 }
 
@@ -409,7 +405,7 @@ TEST_F(FullStoreTest, OneShortDiskCompactsNothingAndRefusesOnlyItsOwnWrites) {
       EXPECT_FALSE(gate.Relief(0).has_value());
       gate.Hear({NodeId(2), 0, kMemory, true, /*limits_writes=*/false}, "key");
       EXPECT_FALSE(gate.Admits(Put(1), 0));
-      EXPECT_TRUE(gate.Relief(0).has_value());
+      EXPECT_FALSE(gate.Relief(0).has_value());
     }
   }
 }

@@ -1,5 +1,4 @@
-// SnapshotPace: when a replica writes a snapshot of itself into its log, and
-// how much the next one may take there.
+// SnapshotPace: when a replica writes a snapshot of itself into its log.
 //
 //   pace.Count(record)       each record that is appended or has survived
 //   pace.Begin(), End()      around a snapshot; what Count hears of its kinds
@@ -72,7 +71,6 @@ class SnapshotPace {
   size_t due_bytes() const { return std::max(log_bytes_max_, last_bytes_); }
   void Begin() {
     before_ = log_bytes_;
-    begun_state_bytes_ = state_bytes_;
     log_bytes_ = 0;
     LeaveBehind();
     wanted_ = false;
@@ -88,7 +86,6 @@ class SnapshotPace {
   void End() {
     Complete();
     before_ = 0;
-    begun_state_bytes_ = 0;
     urgent_ = false;
   }
 
@@ -103,18 +100,12 @@ class SnapshotPace {
 
   // What the snapshot under way has taken.
   size_t bytes() const { return bytes_; }
-  // What the one under way takes at most in all, or else the next one. Without a history this is
-  // an estimate: what the last one took, and all that came since.
-  size_t bytes_max() const {
-    return state_bytes_ == 0 ? last_bytes_ + before_ + log_bytes_
-                             : std::max(state_bytes_, begun_state_bytes_);
-  }
 
   // See fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(bytes_, last_bytes_, void_bytes_, before_, log_bytes_, urgent_,
-            wanted_, state_bytes_, begun_state_bytes_, is_needed_);
+            wanted_, state_bytes_, is_needed_);
   }
 
  private:
@@ -141,7 +132,6 @@ class SnapshotPace {
   size_t before_ = 0;      // Of the log before the one under way.
   size_t log_bytes_ = 0;   // Appended since the last one began.
   size_t state_bytes_ = 0;  // 0: the store has no history.
-  size_t begun_state_bytes_ = 0;
   bool is_needed_ = false;  // However little it frees.
   bool urgent_ = false;
   bool wanted_ = false;

@@ -40,21 +40,6 @@ TEST(SnapshotPaceTest, OneIsDueAfterSoMuchLogAndAsMuchAsTheLastOneTook) {
   EXPECT_TRUE(pace.is_due());
 }
 
-TEST(SnapshotPaceTest, TheNextOneTakesNoMoreThanTheLastOneAndWhatCameSince) {
-  SnapshotPace pace(kLogBytes);
-  WriteSnapshot(pace, 20'000);
-  EXPECT_EQ(pace.bytes_max(), 20'000u);
-  WriteLog(pace, 5000);
-  EXPECT_EQ(pace.bytes_max(), 25'000u);
-  pace.Begin();
-  EXPECT_EQ(pace.bytes_max(), 25'000u);
-  WriteLog(pace, 1000);
-  EXPECT_EQ(pace.bytes_max(), 26'000u);
-  pace.Count(RecordOf(RecordKind::kSnapshotEntries, 3000 - 64));
-  pace.End();
-  EXPECT_EQ(pace.bytes_max(), 4000u);
-}
-
 TEST(SnapshotPaceTest, OnAFullDiskOneIsUrgentWhereItFreesAFairPart) {
   SnapshotPace pace(kLogBytes);
   WriteSnapshot(pace, 40'000);
@@ -119,7 +104,6 @@ TEST(SnapshotPaceTest, ThoseThatWereGivenUpAreWorthACompleteOne) {
   WriteSnapshot(pace, 1000);
   EXPECT_FALSE(pace.urgent());
   EXPECT_FALSE(pace.is_due());
-  EXPECT_EQ(pace.bytes_max(), 1000u);
 }
 
 TEST(SnapshotPaceTest, WhatSurvivedCountsAsItWasWritten) {
@@ -131,7 +115,7 @@ TEST(SnapshotPaceTest, WhatSurvivedCountsAsItWasWritten) {
   pace.Recover(RecordOf(RecordKind::kEcho, 936));
   pace.Recover(RecordOf(RecordKind::kSnapshotEntries, 19'000 - 164 - 64));
   pace.Recover(RecordOf(RecordKind::kSnapshotEnd, 0));
-  EXPECT_EQ(pace.bytes_max(), 19'000u + 1000u);
+  EXPECT_EQ(pace.due_bytes(), 19'000u);
 }
 
 TEST(SnapshotPaceTest, NoneIsDueWhileItWouldFreeLittleUnlessAMemberLags) {
@@ -143,10 +127,6 @@ TEST(SnapshotPaceTest, NoneIsDueWhileItWouldFreeLittleUnlessAMemberLags) {
   EXPECT_TRUE(pace.is_due());
   pace.NoteState(5 * kLogBytes, /*member_lags=*/false);
   EXPECT_TRUE(pace.is_due() && pace.is_overdue());
-  pace.Begin();
-  pace.NoteState(kLogBytes, /*member_lags=*/false);
-  EXPECT_EQ(pace.bytes_max(), 5 * kLogBytes)
-      << "it is of the state at its start";
 }
 
 TEST(SnapshotPaceTest, ALargeIndexIsWrittenThoughItFreesNothing) {
@@ -165,11 +145,10 @@ TEST(SnapshotPaceTest, ALargeIndexIsWrittenThoughItFreesNothing) {
       << "snapshots are at most half of what is written";
 }
 
-TEST(SnapshotPaceTest, OneThatIsLargerThanItsLogHasRoomKeptButIsNotUrgent) {
+TEST(SnapshotPaceTest, OneThatIsLargerThanItsLogIsNotUrgent) {
   SnapshotPace pace(kLogBytes);
   pace.Count(RecordOf(RecordKind::kEntry, kLogBytes));
   pace.NoteState(2 * kLogBytes, /*member_lags=*/false);
-  EXPECT_EQ(pace.bytes_max(), 2 * kLogBytes);
   pace.Refused(/*under_way=*/false);
   EXPECT_FALSE(pace.urgent());
 }

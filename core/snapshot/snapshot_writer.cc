@@ -52,7 +52,6 @@ void SnapshotWriter::Begin(Payload header, Effects& effects) {
   phase_ = Phase::kBegin;
   ++number_;
   own_at_ = Dot();
-  has_entries_ = false;
   next_is_doubtful_ = is_doubtful_;
   pace_.Begin();
   AppendMark(RecordKind::kSnapshotBegin, std::move(header), effects);
@@ -62,14 +61,6 @@ void SnapshotWriter::GiveUp() {
   DISTDB_CHECK(is_under_way() && !IsEnding(), "the caller asks first");
   phase_ = Phase::kIdle;
   pace_.GiveUp();
-}
-
-void SnapshotWriter::Defer(bool is_deferred, bool may_give_up) {
-  is_deferred_ = is_deferred;
-  // A snapshot may begin in the step whose writes enlarge the store.
-  if (!is_deferred || !may_give_up || !is_under_way() || has_entries_) return;
-  GiveUp();
-  Want();
 }
 
 bool SnapshotWriter::NoteDurable(const Record& record) {
@@ -92,7 +83,6 @@ bool SnapshotWriter::NoteDurable(const Record& record) {
 void SnapshotWriter::AppendEntries(Payload entries, bool last, Effects& effects,
                                    Payload end) {
   DISTDB_CHECK(WantsEntries(), "the caller asks first");
-  has_entries_ = true;
   AppendMark(RecordKind::kSnapshotEntries, std::move(entries), effects);
   if (!last) return;
   phase_ = Phase::kEnd;

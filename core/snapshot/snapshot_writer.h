@@ -55,7 +55,7 @@ class SnapshotWriter {
   bool MayBegin() const {
     return phase_ == Phase::kIdle && pending_ == 0 && !journal_.full();
   }
-  bool IsDue() const { return MayBegin() && !is_deferred_ && pace_.is_due(); }
+  bool IsDue() const { return MayBegin() && pace_.is_due(); }
   // The last one is written, or given up, but for what is on its way to the disk: another one
   // may begin in a moment.
   bool IsSettling() const {
@@ -63,16 +63,11 @@ class SnapshotWriter {
            (phase_ == Phase::kEnd || (phase_ == Phase::kIdle && pending_ > 0));
   }
   // The same for a mode that begins them at places of its own: it has waited for long.
-  bool IsOverdue() const {
-    return MayBegin() && !is_deferred_ && pace_.is_overdue();
-  }
+  bool IsOverdue() const { return MayBegin() && pace_.is_overdue(); }
   // See snapshot_pace.h.
   void NoteState(size_t bytes, bool member_lags, bool is_index) {
     pace_.NoteState(bytes, member_lags, is_index);
   }
-  // See Replicator::DeferSnapshots. With `may_give_up`, one without entries so far is abandoned.
-  void Defer(bool is_deferred, bool may_give_up);
-  bool is_deferred() const { return is_deferred_; }
   bool IsWorthwhile() const { return pace_.is_worthwhile(); }
   // After so much log one is due.
   size_t LogBytes() const { return pace_.due_bytes(); }
@@ -122,15 +117,16 @@ class SnapshotWriter {
   void AppendEntries(Payload entries, bool last, Effects& effects,
                      Payload end = {});
 
+  // See Reclaim::is_urgent.
+  void Hurry() {
+    if (is_under_way()) pace_.Refused(/*under_way=*/true);
+  }
   // The disk took nothing from `token` on.
   void Refuse(Token token, Time now);
   // Unavailable where new writes must wait for the disk.
   absl::Status Admission() const;
   // See replicator.h.
-  bool IsMakingRoom() const {
-    return pace_.urgent() && (is_under_way() || !is_deferred_);
-  }
-  size_t BytesMax() const { return pace_.bytes_max(); }
+  bool IsMakingRoom() const { return pace_.urgent(); }
 
   // The number of the snapshot under way, or of the last one.
   Seq number() const { return number_; }
@@ -148,7 +144,7 @@ class SnapshotWriter {
   void Fields(Archive& archive) {
     archive(phase_, number_, next_begin_, begin_, pending_, payload_bytes_,
             Cursor{own_at_.origin}, own_at_.seq, pace_, is_doubtful_,
-            last_is_doubtful_, next_is_doubtful_, has_entries_, is_deferred_);
+            last_is_doubtful_, next_is_doubtful_);
   }
 
  private:
@@ -180,8 +176,6 @@ class SnapshotWriter {
   size_t pending_ = 0;  // Records of snapshots that are not durable.
   size_t payload_bytes_ = 0;
   Dot own_at_;
-  bool has_entries_ = false;  // Of the one under way.
-  bool is_deferred_ = false;
   SnapshotPace pace_;
   bool is_doubtful_ = false;
   bool last_is_doubtful_ = false;  // The last complete snapshot,

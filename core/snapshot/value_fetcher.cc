@@ -161,8 +161,7 @@ void ValueFetcher::Advance(Effects& effects) {
   size_t bytes = 0;
   bool has_wrong_size = false;
   VisitNames(runs_[run_], [&](const EntryItem& item) {
-    if (bytes >=
-            std::min<uint64_t>(kWantedBytesMax, journal_.BurstBytesMax()) ||
+    if (bytes >= kWantedBytesMax ||
         wanted_.size() >= Lowered(Knob::kWantedValues, kWantedValuesMax))
       return;
     const auto found = known_.find(item.stored_digest);

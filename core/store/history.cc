@@ -141,10 +141,13 @@ void KeyHistory::Add(KeyChange change) {
   change.offset = end_offset_;
   end_offset_ += kChangeBytes + 2 * change.key.size() +
                  (was_there ? change.before->value.size() : 0);
-  change.snapshot_offset = end_snapshot_offset_;
-  end_snapshot_offset_ +=
-      kEntryBytesMin + kLineageBytes + 2 * change.key.size() +
+  const size_t in_snapshot =
+      kEntryBytesMin + kLineageBytes + change.key.size() +
       (was_there ? BytesInSnapshot(change.before->value) : 0);
+  change.heap_offset = end_heap_offset_;
+  end_heap_offset_ += in_snapshot + change.key.size();
+  change.snapshot_offset = end_snapshot_offset_;
+  end_snapshot_offset_ += in_snapshot;
   changes_.PushBack(change);
   if (was_there == change.deletes) NoteGrowth(number, was_there ? -1 : 1);
 }
@@ -329,9 +332,14 @@ size_t KeyHistory::SnapshotBytes() const {
              : end_snapshot_offset_ - ChangeAt(first).snapshot_offset;
 }
 
+size_t KeyHistory::HeapBytes() const {
+  const uint64_t first = FirstOf(compacted_);
+  return first == end() ? 0 : end_heap_offset_ - ChangeAt(first).heap_offset;
+}
+
 size_t KeyHistory::MemoryBytes() const {
-  return std::min(
-      bytes(), SnapshotBytes() + (end() - FirstOf(compacted_)) * kChangeBytes);
+  return std::min(bytes(),
+                  HeapBytes() + (end() - FirstOf(compacted_)) * kChangeBytes);
 }
 
 Revision KeyHistory::FirstNeeded() const {

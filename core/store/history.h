@@ -106,8 +106,8 @@ class KeyHistory {
   size_t SnapshotBytes() const;
   // About the part of bytes() that is not stored values. All replicas must agree on it.
   size_t MemoryBytes() const;
-  // About the memory that those changes take, which is close to their size in a snapshot.
-  size_t HeapBytes() const { return SnapshotBytes(); }
+  // About the memory that those changes take.
+  size_t HeapBytes() const;
   const HistoryRetention& retention() const { return retention_; }
   void SetRetention(const HistoryRetention& retention) {
     retention_ = retention;
@@ -279,6 +279,7 @@ class KeyHistory {
   absl::btree_set<std::string> deleted_;
   KeyGrowth growth_;
   uint64_t end_offset_ = 0;
+  uint64_t end_heap_offset_ = 0;
   uint64_t end_snapshot_offset_ = 0;
   uint64_t compacted_offset_ = 0;
   uint64_t paced_offset_ = 0;  // end_offset_ at the last FreeLongValues.

@@ -155,6 +155,7 @@ KeyChange PackedChanges::At(uint64_t number) const {
       .previous = back == 0 ? 0 : number - back,
       .next = link.next_distance == 0 ? 0 : number + link.next_distance,
       .offset = numbers[kOffset],
+      .heap_offset = numbers[kHeapOffset],
       .snapshot_offset = numbers[kSnapshotOffset],
       .time = static_cast<int64_t>(numbers[kTime])};
   const uint64_t slot = numbers[kValueSlot];
@@ -180,8 +181,9 @@ void PackedChanges::PushBack(const KeyChange& change) {
   if (blocks_.empty() || index == 0) blocks_.emplace_back();
   Block& block = blocks_.back();
   const uint64_t back = change.previous == 0 ? 0 : number - change.previous;
-  Numbers numbers = {change.revision, static_cast<uint64_t>(change.time),
-                     change.offset, change.snapshot_offset, back};
+  Numbers numbers = {change.revision,        static_cast<uint64_t>(change.time),
+                     change.offset,          change.heap_offset,
+                     change.snapshot_offset, back};
   if (change.before.has_value()) {
     const auto& [value, lineage] = *change.before;
     numbers[kValueSlot] = block.Hold(value);

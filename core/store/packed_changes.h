@@ -49,8 +49,10 @@ struct KeyChange {
   uint64_t previous = 0;
   uint64_t next = 0;
   uint32_t value_checksum = 0;
-  // The bytes of all earlier changes, freed ones included, and the most they take in a snapshot.
+  // The bytes of all earlier changes, freed ones included; about what they take of the heap; and
+  // the most that they take in a snapshot.
   uint64_t offset = 0;
+  uint64_t heap_offset = 0;
   uint64_t snapshot_offset = 0;
   // The time of its log entry in milliseconds, or 0 before KeyHistory::timed_since().
   int64_t time = 0;
@@ -127,6 +129,7 @@ class PackedChanges {
     kRevision,
     kTime,
     kOffset,
+    kHeapOffset,
     kSnapshotOffset,
     kPreviousDistance,
     kValueSlot,  // 0 for a creation, 2i + 1 for stored_values[i], 2i + 2 for inline_values[i].

@@ -60,6 +60,7 @@ TEST(PackedChangesTest, KeepsNumbersOfAnySizeAndOrder) {
               .key = "key",
               .deletes = random() % 2 == 0,
               .offset = any(),
+              .heap_offset = any(),
               .snapshot_offset = any(),
               .time = static_cast<int64_t>(-any())};
     if (random() % 4 != 0)
@@ -71,8 +72,10 @@ TEST(PackedChangesTest, KeepsNumbersOfAnySizeAndOrder) {
     const KeyChange found = changes.At(changes.first());
     found.CheckValue();
     ASSERT_TRUE(found == wanted);
-    ASSERT_EQ(std::tie(found.offset, found.snapshot_offset, found.time),
-              std::tie(wanted.offset, wanted.snapshot_offset, wanted.time));
+    ASSERT_EQ(std::tie(found.offset, found.heap_offset, found.snapshot_offset,
+                       found.time),
+              std::tie(wanted.offset, wanted.heap_offset,
+                       wanted.snapshot_offset, wanted.time));
     changes.PopFront();
   }
   EXPECT_EQ(stored.shared()->holders, 1u);

@@ -208,6 +208,13 @@ class FolderDirectory : public Directory {
     return *path;
   }
 
+  uint64_t FreeBytes() const override {
+    const uint64_t capacity = folder_.capacity_;
+    return capacity == Folder::kUnlimited
+               ? capacity
+               : capacity - std::min(capacity, folder_.used());
+  }
+
   absl::StatusOr<std::vector<std::string>> List() const override {
     return folder_.List();
   }

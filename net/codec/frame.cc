@@ -50,13 +50,11 @@ void Fill(const Ping& from, wire::Ping& to) {
   if (vitals.memory_max != 0) to.set_memory_max(vitals.memory_max);
   if (vitals.memory_used != 0) to.set_memory_used(vitals.memory_used);
   if (!vitals.http_url.empty()) to.set_http_url(vitals.http_url);
-  if (vitals.disk_is_on_reserve) to.set_disk_is_on_reserve(true);
   if (vitals.founding != FoundingState::kHasData)
     to.set_founding(static_cast<uint32_t>(vitals.founding));
   if (vitals.sync_time != 0) to.set_sync_time(vitals.sync_time);
   if (vitals.uptime != 0) to.set_uptime(vitals.uptime);
   for (const Seq seq : vitals.delivered) to.add_delivered(seq.value());
-  if (vitals.data_bytes.has_value()) to.set_data_bytes(*vitals.data_bytes);
   for (const StateMark& state : vitals.states) {
     to.add_states(state.position);
     to.add_states(state.checksum);
@@ -82,27 +80,23 @@ std::vector<Seq> ReadDelivered(const wire::Ping& from) {
 }
 
 Ping ReadPing(const wire::Ping& from) {
-  return {
-      .nonce = from.nonce(),
-      .vitals = {
-          .disk_is_full = from.disk_is_full(),
-          .disk_hangs = from.disk_hangs(),
-          .disk_is_nearly_full = from.disk_is_nearly_full(),
-          .wall_now = WallTime(from.wall_now()),
-          .log_time = WallTime(from.log_time()),
-          .release = from.release().substr(0, kReleaseBytesMax),
-          .memory_max = from.memory_max(),
-          .memory_used = from.memory_used(),
-          .http_url = from.http_url().substr(0, kUrlBytesMax),
-          .states = ReadStates(from),
-          .data_bytes = from.has_data_bytes() ? std::optional(from.data_bytes())
-                                              : std::nullopt,
-          .disk_is_on_reserve = from.disk_is_on_reserve(),
-          .founding = static_cast<FoundingState>(std::min(
-              from.founding(), static_cast<uint32_t>(FoundingState::kWaiting))),
-          .delivered = ReadDelivered(from),
-          .uptime = from.uptime(),
-          .sync_time = from.sync_time()}};
+  return {.nonce = from.nonce(),
+          .vitals = {.disk_is_full = from.disk_is_full(),
+                     .disk_hangs = from.disk_hangs(),
+                     .disk_is_nearly_full = from.disk_is_nearly_full(),
+                     .wall_now = WallTime(from.wall_now()),
+                     .log_time = WallTime(from.log_time()),
+                     .release = from.release().substr(0, kReleaseBytesMax),
+                     .memory_max = from.memory_max(),
+                     .memory_used = from.memory_used(),
+                     .http_url = from.http_url().substr(0, kUrlBytesMax),
+                     .states = ReadStates(from),
+                     .founding = static_cast<FoundingState>(std::min(
+                         from.founding(),
+                         static_cast<uint32_t>(FoundingState::kWaiting))),
+                     .delivered = ReadDelivered(from),
+                     .uptime = from.uptime(),
+                     .sync_time = from.sync_time()}};
 }
 
 void Fill(const Handshake& from, wire::Handshake& to) {

@@ -23,10 +23,10 @@ inline constexpr size_t kUrlBytesMax = 300;
 
 // What is 0 or empty has not been told: earlier releases tell only of the disk.
 struct Vitals {
-  bool disk_is_full = false;  // It takes no writes.
-  bool disk_hangs = false;    // It does not answer.
-  bool disk_is_nearly_full = false;
-  WallTime wall_now;    // The node's clock, as the ping left.
+  bool disk_is_full = false;         // It takes no writes.
+  bool disk_hangs = false;           // It does not answer.
+  bool disk_is_nearly_full = false;  // It has no room for more data.
+  WallTime wall_now;                 // The node's clock, as the ping left.
   WallTime log_time;    // Its log clock, in protocol 2 of mode ordered.
   std::string release;  // As Release() has it.
   // Bytes that the node's data may take, and that they do take.
@@ -34,9 +34,6 @@ struct Vitals {
   uint64_t memory_used = 0;
   std::string http_url;           // Where the node answers etcd's clients.
   std::vector<StateMark> states;  // See core/state_marks.h.
-  // The disk space that its data needs. Set in raft and ordered, if it can read all its values.
-  std::optional<uint64_t> data_bytes;
-  bool disk_is_on_reserve = false;  // Only deletes and the like still fit.
   FoundingState founding = FoundingState::kHasData;
   // In bracha and broadcast: its watermark for each origin.
   std::vector<Seq> delivered;

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -236,6 +237,12 @@ class PosixDirectory : public Directory {
         access_(access) {}
 
   const std::string& path() const override { return path_; }
+
+  uint64_t FreeBytes() const override {
+    struct statvfs disk {};
+    if (statvfs(path_.c_str(), &disk) != 0) return UINT64_MAX;
+    return uint64_t{disk.f_bavail} * disk.f_frsize;
+  }
 
   absl::StatusOr<std::vector<std::string>> List() const override {
     std::vector<std::string> names;

@@ -52,9 +52,9 @@ class LogCheckTest : public ::testing::Test {
     Sync();
   }
   void Sync() {
-    EXPECT_TRUE(log_->BeginSync(/*mark=*/true).ok());
+    log_->BeginSync(/*mark=*/true);
     EXPECT_TRUE(log_->Sync().ok());
-    EXPECT_TRUE(log_->EndSync().ok());
+    log_->EndSync();
   }
 
   std::string PathOf(uint64_t segment) const {

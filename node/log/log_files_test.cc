@@ -44,9 +44,10 @@ Record RecordOf(uint64_t token, const std::string& payload) {
 absl::Status Commit(SegmentedLog& log, const Record& record) {
   log.Add(record);
   absl::Status status = log.Write();
-  if (status.ok()) status = log.BeginSync(/*mark=*/false);
-  if (status.ok()) status = log.Sync();
-  if (status.ok()) status = log.EndSync();
+  if (!status.ok()) return status;
+  log.BeginSync(/*mark=*/false);
+  status = log.Sync();
+  if (status.ok()) log.EndSync();
   return status;
 }
 

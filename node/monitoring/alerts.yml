@@ -88,7 +88,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} will soon refuse writes: its disk is nearly full"
+          summary: "{{ $labels.instance }} refuses added data: its disk is nearly full"
       - alert: DistdbDiskHangs
         expr: distdb_disk_hangs == 1
         for: 1m

@@ -72,7 +72,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: distdb, instance: a}
             exp_annotations:
-              summary: "a will soon refuse writes: its disk is nearly full"
+              summary: "a refuses added data: its disk is nearly full"
       - {eval_time: 2m, alertname: DistdbDiskHangs, exp_alerts: []}
       - eval_time: 3m
         alertname: DistdbDiskHangs

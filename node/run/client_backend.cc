@@ -85,9 +85,10 @@ void ClientBackend::Submit(Request asked, flow::Sender sender) {
                           IsOfRestore(command, store(), status_.Format());
     if (restores && !config_.has_request_timeout_ms())
       asked.timeout = kRestoreTimeout;
-    if (absl::Status room = request_gate_.CheckWrite(asked, restores);
-        !room.ok())
-      return Refuse(client, request, std::move(room));
+    const absl::StatusOr<uint64_t> cost =
+        request_gate_.CheckWrite(asked, restores);
+    if (!cost.ok()) return Refuse(client, request, cost.status());
+    sender.space_cost = *cost;
     if (service::Service::Owns(client) && !HasEtcdAccount(command) &&
         users_.MustConfirm(/*user=*/nullptr))
       asked.account = Account();
@@ -246,15 +247,17 @@ Time ClientBackend::NextDeadline() const {
 }
 
 void ClientBackend::AdmitWrites() {
-  if (members_.epochs() != nullptr)
-    admission_.set_pause(members_.epochs()->pause());
+  const absl::Status room = local_.replica().replicator().Admission();
+  // Writes wait for a snapshot that makes room.
+  absl::Status pause = absl::IsUnavailable(room) ? room : absl::OkStatus();
+  if (members_.epochs() != nullptr) pause.Update(members_.epochs()->pause());
+  admission_.set_pause(pause);
   const Time now = loop_.now();
   if (const size_t queued = admission_.queued_writes(); queued > 0) {
     // The writes in flight will make no room, and the clients should learn why.
-    const absl::Status room = local_.replica().replicator().Admission();
     if (now >= peers_.quorum().HopelessAt())
       admission_.RefuseAll(peers_.quorum().Refusal(Write()));
-    if (absl::IsUnavailable(room)) admission_.RefuseAll(room);
+    if (IsDiskBlocked()) admission_.RefuseAll(room);
     if (now - kDrainAdmits >= request_gate_.drains_since().value_or(kNever))
       admission_.RefuseAll(request_gate_.CheckAny());
     stats_.writes_dropped += queued - admission_.queued_writes();
@@ -264,9 +267,17 @@ void ClientBackend::AdmitWrites() {
       replica.Voters(),
       replica.replicator().Leads().value_or(Leadership()).leader,
       local_.sync_time());
+  const int members = std::max(replica.Members().size(), 1);
+  const space::Budget& budget = local_.driver().budget();
   for (Request& write : admission_.TakeAdmitted(
-           now, {HasWritesUnderWay(), replica.Members().size(), baseline})) {
-    if (NeedsAuthBarrier(write)) {
+           now, {HasWritesUnderWay(),
+                 replica.Members().size(),
+                 baseline,
+                 {budget.InFlightCostMax(members), budget.LoneCostMax()}})) {
+    if (absl::Status disks = local_.memory().CheckDisks(write.command);
+        !disks.ok()) {
+      Refuse(write.client, write.request, std::move(disks));
+    } else if (NeedsAuthBarrier(write)) {
       auth_.Hold(std::move(write), users_);
     } else {
       write_gate_.Add(std::move(write), now);
@@ -306,7 +317,12 @@ bool ClientBackend::CanMakeProgress() const {
   const std::optional<Leadership> leads = LeadershipOf(local_.replica());
   return (!leads.has_value() || leads->leader.has_value()) &&
          peers_.quorum().HopelessAt() == kNever && !local_.disk().is_lost() &&
-         !absl::IsUnavailable(local_.replica().replicator().Admission());
+         !IsDiskBlocked();
+}
+
+bool ClientBackend::IsDiskBlocked() const {
+  return local_.driver().disk_is_full() &&
+         absl::IsUnavailable(local_.replica().replicator().Admission());
 }
 
 etcd::UndoBytes ClientBackend::RoomForUndo(const etcd::Undo& undo,

@@ -151,6 +151,7 @@ class ClientBackend final : public Backend {
   const Store& store() const { return local_.replica().store(); }
   NodeView StatusView(bool shows_keys) const;
   bool HasWritesUnderWay() const;
+  bool IsDiskBlocked() const;
   void AdmitWrites();
   void PassToReplica(std::vector<Request> requests);
   // Whether the read needs the confirmation of other nodes.

@@ -1,7 +1,5 @@
 #include "node/run/disk_watch.h"
 
-#include <sys/statvfs.h>
-
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -15,21 +13,8 @@
 #include "node/log/directory.h"
 
 namespace distdb {
-namespace {
 
-std::string Megabytes(uint64_t bytes) {
-  return absl::StrCat(bytes / 1'000'000, " MB");
-}
-
-}  // namespace
-
-std::optional<uint64_t> FreeBytes(const std::string& path) {
-  struct statvfs disk {};
-  if (statvfs(path.c_str(), &disk) != 0) return std::nullopt;
-  return uint64_t{disk.f_bavail} * disk.f_frsize;
-}
-
-DiskWatch::DiskWatch(EventLoop* loop, const Driver* driver, Narrator* narrator)
+DiskWatch::DiskWatch(EventLoop* loop, Driver* driver, Narrator* narrator)
     : loop_(*loop), driver_(*driver), narrator_(*narrator), thread_(loop) {}
 
 void DiskWatch::Turn() {
@@ -47,12 +32,8 @@ void DiskWatch::Turn() {
                              " has not responded for ", kPatience / kSecond,
                              " s: this node may refuse writes until it does"));
   }
-  // A fast writer could fill the disk within kInterval.
-  const SegmentedLog& log = driver_.log();
-  const bool has_grown =
-      look_at_ != kNever && log.has_values() &&
-      log.position() - looked_at_position_ > log.segment_bytes();
-  if (now >= look_at_ || has_grown) Look();
+  FollowBudget();
+  if (now >= look_at_) Look();
 }
 
 Time DiskWatch::NextDeadline() const {
@@ -68,52 +49,39 @@ Time DiskWatch::AskedSince() const {
 
 void DiskWatch::Look() {
   look_at_ = kNever;
-  looked_at_position_ = driver_.log().position();
+  driver_.MeasureDisk();
   looks_since_ = EventLoop::ReadClock();
   const auto first = driver_.log().FindSynced(0);
   const std::string file =
       first.has_value() ? SegmentName(first->header.number) : "";
   thread_.Start(
-      [this, path = driver_.log().path(), file] {
+      [path = driver_.log().path(), file] {
         // What is wrong with the bytes, LogCare finds out.
         ReadFromDisk(absl::StrCat(path, "/", file), 0, 1).IgnoreError();
-        found_ = FreeBytes(path);
         return absl::OkStatus();
       },
-      [this](const absl::Status&) { OnLooked(); });
+      [this](const absl::Status&) {
+        look_at_ = std::exchange(looks_since_, kNever) +
+                   (is_nearly_full_ ? kSecond : kInterval);
+      });
 }
 
-void DiskWatch::OnLooked() {
-  look_at_ = std::exchange(looks_since_, kNever) + kInterval;
-  free_bytes_ = found_;
-  ++measurements_;
-  constexpr uint64_t kSpareSegments = 16;
-  const SegmentedLog& log = driver_.log();
-  // Some of the spare segments are in the reserve.
-  const uint64_t spare =
-      std::min(kSpareSegments * log.segment_bytes(), log.ValueBytes()) -
-      (holds_values() ? LogReserve::kBorrowedSegments * log.segment_bytes()
-                      : 0);
-  const uint64_t needed = spare + driver_.replica().SnapshotBytesMax() +
-                          driver_.replica().config().snapshot_log_bytes;
-  const bool is_nearly_full = free_bytes_.has_value() && *free_bytes_ < needed;
-  is_filling_ = free_bytes_.has_value() && *free_bytes_ < 2 * needed;
-  if (is_nearly_full == is_nearly_full_) return;
-  is_nearly_full_ = is_nearly_full;
-  if (!is_nearly_full) {
+void DiskWatch::FollowBudget() {
+  const bool is_short = driver_.budget().IsShort();
+  if (std::exchange(is_nearly_full_, is_short) == is_short) return;
+  if (!is_short)
     return narrator_.Info("disk", "the disk has enough free space again");
-  }
   narrator_.Error(
       "disk",
-      absl::StrCat(
-          "the disk of ", driver_.log().path(),
-          " is nearly full: ", Megabytes(*free_bytes_),
-          " are free, and the write-ahead log and its next snapshot may need ",
-          Megabytes(needed),
-          holds_values()
-              ? "; writes that add data are refused until you free up space, "
-                "or delete keys and compact"
-              : "; free up space, or writes will block"));
+      absl::StrCat("the disk of ", driver_.log().path(),
+                   " is nearly full, so this node refuses writes that add "
+                   "data; delete keys and compact, or give it ",
+                   DescribeMissingBytes()));
+}
+
+std::string DiskWatch::DescribeMissingBytes() const {
+  return absl::StrCat("at least ", (driver_.MissingBytes() >> 20) + 1,
+                      " MiB more");
 }
 
 }  // namespace distdb

@@ -62,6 +62,7 @@ void Driver::Handle(const Event& event) {
   if (is_suspended_) return;
   TellTime();
   if (const auto* request = std::get_if<Request>(&event)) NoteWrite(*request);
+  if (std::holds_alternative<PeerUp>(event)) reclaimer_.NotePeerUp();
   Step(event);
 }
 
@@ -71,18 +72,12 @@ void Driver::Mend(uint64_t segment, const std::string& why) {
   mend_after_ = log_->last();
   // A lone node would otherwise keep its last entries until the next heartbeat.
   if (replica_->Members().size() == 1)
-    return RequestSnapshot(/*is_short=*/true, why);
+    return Handle(Reclaim{Reclaim::Need::kShort, /*wants_snapshot=*/true});
   Handle(LoadFailed{Token(0), why});
 }
 
 bool Driver::HasLogOrder() const {
   return (RowOf(replica_->config().mode).commands & kMayTransact) != 0;
-}
-
-void Driver::RequestSnapshot(bool is_short, const std::string& why) {
-  const Token token =
-      is_short ? LoadFailed::kShortOfSpace : LoadFailed::kFreeSpace;
-  Handle(LoadFailed{HasLogOrder() ? token : Token(0), why});
 }
 
 absl::Status Driver::FinishTurn() {
@@ -91,8 +86,10 @@ absl::Status Driver::FinishTurn() {
   const Now now = clock_();
   if (owed_.IsDue(now.monotonic)) Tick(now, /*ends_turn=*/true);
   ServeLoads();
+  if (const std::optional<Reclaim> reclaim =
+          reclaimer_.Poll(now.monotonic, refused_bytes_.has_value()))
+    Step(*reclaim);
   Persist();
-  ReportReserve();
   MaybeSyncMark(now.monotonic);
   if (absl::IsAborted(disk_status_)) return disk_status_;  // It answers nobody.
   AnswerAll();
@@ -104,14 +101,16 @@ absl::Status Driver::FinishTurn() {
 Time Driver::NextDeadline() const {
   if (is_suspended_) return kNever;
   if (!loads_.empty() || replica_->store().IsFreeing()) return Time(0);
-  if (syncing_) return owed_.deadline();
+  const Time next = std::min(owed_.deadline(), reclaimer_.NextDeadline());
+  if (syncing_) return next;
   if (IsWriteDue()) return Time(0);
-  return std::min({owed_.deadline(), mark_due_, patient_until_});
+  return std::min({next, mark_due_, patient_until_});
 }
 
 absl::Status Driver::Close() {
   if (disk_status_.ok() && log_->has_pending()) {
-    const absl::Status written = log_->Write(RoomForSnapshots());
+    const absl::Status written =
+        log_->Write(reclaimer_.RoomForWrite(/*has_records=*/true));
     // What a full disk does not take has been promised to nobody.
     if (!absl::IsResourceExhausted(written)) disk_status_ = written;
   }
@@ -126,28 +125,6 @@ void Driver::AnswerWhoWaits() {
         turn_began_->wall},
        /*ends_turn=*/false);
   AnswerAll();
-}
-
-uint64_t Driver::SnapshotBytes() const {
-  const Store& store = replica_->store();
-  return store.snapshot_bytes() +
-         (store.history() == nullptr ? 0 : store.history()->SnapshotBytes());
-}
-
-bool Driver::WouldBlockLog(uint64_t bytes) {
-  // A small one must reach the disk, since its refusal makes the replica free space.
-  if (bytes <= Journal::kSmallBurstBytes) return false;
-  RefillReserve();  // Space may just have been freed.
-  return bytes + refused_bytes() > log_->SnapshotRoom().value_or(UINT64_MAX);
-}
-
-SegmentedLog::Room Driver::RoomForSnapshots() const {
-  // With few values, the first refusal makes the replica write a snapshot if that frees space.
-  // But in mode ordered that may first need a request through the log.
-  return {.snapshot_bytes = replica_->SnapshotBytesMax(),
-          .give_up = replica_->IsMakingRoom(),
-          .may_borrow = log_->HasManyValues() || disk_full_ ||
-                        replica_->config().mode == Mode::kOrdered};
 }
 
 void Driver::TellTime() {
@@ -234,14 +211,6 @@ void Driver::NoteSnapshot() {
       snapshot_begin_ = record.token;
       has_end_ = false;
     }
-    if (IsOfSnapshot(record.kind)) {
-      snapshot_at_ = turn_began_->monotonic;
-      has_snapshot_pending_ = true;
-    }
-    // Writes must not take the room of a local snapshot. A peer's needs the overdraft itself.
-    if (record.kind == RecordKind::kSnapshotEntries &&
-        replica_->replicator().SnapshotOf().position.has_value())
-      log_->RevokeOverdraft();
     has_end_ |= record.kind == RecordKind::kSnapshotEnd;
   }
   // It is on disk when the replica says what can go.
@@ -292,47 +261,25 @@ void Driver::Persist() {
   // On a full disk, copies may fit where records do not.
   if (MayClean() && !(disk_full_ && log_->has_pending())) Clean();
   if (!log_->has_pending()) return;
-  const Token first = log_->first_pending();
-  const Time began = clock_().monotonic;
-  const absl::Status status = log_->Write(RoomForSnapshots());
-  if (first != Token(0))
-    refused_bytes_ =
-        status.ok() ? std::nullopt : std::optional(unwritten_bytes_);
-  unwritten_bytes_ = 0;
-  if (absl::IsResourceExhausted(status)) {
-    if (first != Token(0)) Refuse(first, std::string(status.message()));
-    return;
-  }
-  if (!status.ok()) {
-    disk_status_ = status;
-    return;
-  }
-  if (std::exchange(has_snapshot_pending_, false))
-    snapshot_position_ = log_->position();
-  MaybeClearDiskFull();
-  stats_.commit_latency.Begin(began);
+  log_->BeginWrite(reclaimer_.RoomForWrite(log_->first_pending() != Token(0)));
+  writing_bytes_ = unwritten_bytes_;
+  stats_.commit_latency.Begin(clock_().monotonic);
   BeginSync(log_->last(), /*mark=*/false);
 }
 
-void Driver::ReportReserve() {
-  const uint64_t room = log_->SnapshotRoom().value_or(UINT64_MAX);
-  if (HasLogOrder() && std::exchange(reported_room_, room) != room)
-    Step(LoadFailed{.token = LoadFailed::kReserve, .room_bytes = room});
-}
-
 void Driver::BeginSync(Token token, bool mark) {
-  disk_status_ = log_->BeginSync(mark);
-  if (!disk_status_.ok()) return;
+  log_->BeginSync(mark);
   syncing_ = true;
   sync_began_ = clock_().monotonic;
-  stats_.fsync_latency.Begin(sync_began_);
+  if (log_->syncs_files()) stats_.fsync_latency.Begin(sync_began_);
   sync_token_ = token;
   mark_due_ = kNever;
   host_->StartSync();
 }
 
 void Driver::MaybeSyncMark(Time now) {
-  if (syncing_ || !disk_status_.ok() || !log_->HasUnsyncedMark()) return;
+  if (syncing_ || !disk_status_.ok()) return;
+  if (!log_->HasUnsyncedMark() && !log_->wants_measurement()) return;
   if (mark_due_ == kNever) {
     mark_due_ = now + (log_->mark_lags() ? kMarkRetryDelay : kMarkSyncDelay);
   }
@@ -346,26 +293,31 @@ void Driver::OnSynced(const absl::Status& status) {
     return;
   }
   const Time now = clock_().monotonic;
-  stats_.syncs.Add(now - sync_began_);
+  if (log_->syncs_files()) stats_.syncs.Add(now - sync_began_);
   stats_.fsync_latency.End(now);
   stats_.commit_latency.End(now);
-  disk_status_ = log_->EndSync();
-  if (!disk_status_.ok()) return;
+  // No Tick may add records between a refusal and the news of it.
+  if (log_->is_write_refused()) TellTime();
+  const Token first = log_->first_pending();
+  const absl::Status written = log_->EndWrite();
+  log_->EndSync();
+  if (!written.ok()) return Refuse(first, std::string(written.message()));
+  unwritten_bytes_ -= std::exchange(writing_bytes_, 0);
   if (sync_token_ <= held_.durable()) return;  // It covered no record.
+  refused_bytes_.reset();
   held_.Persist(sync_token_);
   Release();
   Handle(Persisted{sync_token_});
 }
 
 void Driver::Refuse(Token first, const std::string& why) {
-  if (!disk_full_) host_->OnDisk(why);
-  disk_full_ = true;
+  writing_bytes_ = 0;
+  const uint64_t bytes = std::exchange(unwritten_bytes_, 0);
+  if (first == Token(0)) return;  // It only copied values.
+  refused_bytes_ = bytes;
+  if (!std::exchange(disk_full_, true)) host_->OnDisk(why);
   held_.Refuse(first);
-  const bool was_making_room = replica_->IsMakingRoom();
   Step(PersistFailed{first, why});
-  // The snapshot that gets the reserve must free what lagging members would pin.
-  if (!was_making_room && replica_->IsMakingRoom() && HasLogOrder())
-    Step(LoadFailed{LoadFailed::kShortOfSpace, why});
 }
 
 // This must not wait for a client's write, which a load balancer would not send to a full node.

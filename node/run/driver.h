@@ -5,8 +5,8 @@
 //
 //   driver.Handle(event)     for each event that the turn brought
 //   driver.OnSynced(status)  if the disk is done
-//   driver.FinishTurn()      Tick if it is due, one write for all records, one
-//                            sync begun, replies
+//   driver.FinishTurn()      Tick if it is due, one write and sync begun for all
+//                            records, replies
 //
 // The replica takes all of a turn to happen as it began (core/owed_tick.h).
 //
@@ -44,6 +44,8 @@
 #include "core/log/segmented_log.h"
 #include "core/owed_tick.h"
 #include "core/replica.h"
+#include "core/space/budget.h"
+#include "core/space/reclaimer.h"
 #include "core/types.h"
 #include "node/api/histogram.h"
 #include "node/status/driver_stats.h"
@@ -133,25 +135,13 @@ class Driver {
   // it is another node that lacks it.
   bool is_mending() const { return mend_after_.has_value(); }
 
-  // Asks for a snapshot that frees space. If the node `is_short` of it, the replica also drops what
-  // it keeps for lagging members.
-  void RequestSnapshot(bool is_short, const std::string& why);
-  // When a record of a snapshot was last appended, and what the log has taken since.
-  Time snapshot_at() const { return snapshot_at_; }
-  uint64_t BytesSinceSnapshot() const {
-    return log_->position() - snapshot_position_;
+  const space::Budget& budget() const { return reclaimer_.budget(); }
+  // Has the free space measured soon.
+  void MeasureDisk() { log_->WantMeasurement(budget().reserve_bytes()); }
+  // What the disk must gain for writes that add data, and for those that it has refused.
+  uint64_t MissingBytes() const {
+    return budget().MissingBytes(refused_bytes_.value_or(0));
   }
-  // Of the records that wait for a full disk.
-  uint64_t refused_bytes() const { return refused_bytes_.value_or(0); }
-  // Whether a large write of this size exceeds all that is left of a short reserve.
-  bool WouldBlockLog(uint64_t bytes);
-  // What a snapshot of the store would take now.
-  uint64_t SnapshotBytes() const;
-  // The node will start over without its log, as after Effects::differs.
-  void AbandonLog(const std::string& why) {
-    disk_status_.Update(absl::AbortedError(why));
-  }
-  void RefillReserve() { log_->RefillReserve(RoomForSnapshots()); }
 
   // The sync that was begun last has ended.
   void OnSynced(const absl::Status& status);
@@ -215,9 +205,6 @@ class Driver {
     return is_urgent_ || (MayClean() && log_->WantsCleaning());
   }
   void Persist();
-  void ReportReserve();
-  // What the log keeps for them.
-  SegmentedLog::Room RoomForSnapshots() const;
   // Of the records up to `token`, which are written; with `mark`, of that, too.
   void BeginSync(Token token, bool mark);
   void MaybeSyncMark(Time now);
@@ -232,6 +219,7 @@ class Driver {
 
   std::unique_ptr<SegmentedLog> log_;  // It holds the replica's values.
   std::unique_ptr<Replica> replica_;
+  space::Reclaimer reclaimer_{replica_.get(), log_.get()};
   Clock clock_;
   DriverHost* host_;
   StepObserver* observer_ = nullptr;
@@ -252,15 +240,12 @@ class Driver {
   Time mark_due_ = kNever;
   bool disk_full_ = false;
   uint64_t unwritten_bytes_ = 0;
+  uint64_t writing_bytes_ = 0;             // Of those, in the sync under way.
   std::optional<uint64_t> refused_bytes_;  // Unless the last write succeeded.
-  uint64_t reported_room_ = UINT64_MAX;    // See LoadFailed::kReserve.
   // The last record when Mend was called, until that has been done.
   std::optional<Token> mend_after_;
   Token snapshot_begin_;  // Of the last snapshot begun since the start;
   bool has_end_ = false;  // and whether it is written to its end.
-  Time snapshot_at_;
-  uint64_t snapshot_position_ = log_->position();
-  bool has_snapshot_pending_ = false;
   HeldBack<Envelope> held_;
   std::deque<Reply> replies_;
   uint64_t snapshots_installed_ = 0;

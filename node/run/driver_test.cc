@@ -284,13 +284,13 @@ TEST_F(DriverTest, WhileTheDiskWorksReadsAreAnsweredAndRecordsGather) {
   Ask(3, WriteOf("b", "2"));
   Settle();
   EXPECT_EQ(replies_.size(), 1u);
-  EXPECT_EQ(CountInFile(RecordKind::kEcho), 1);
+  EXPECT_EQ(CountInFile(RecordKind::kEcho), 0) << "only the sync writes";
   EXPECT_GT(driver_->NextDeadline(), now_) << "there is nothing to hurry for";
 
   driver_->OnSynced(driver_->log().Sync());
   EXPECT_EQ(CountSent(MessageKind::kSend), 1);
   Settle();
-  EXPECT_EQ(CountInFile(RecordKind::kEcho), 2);
+  EXPECT_EQ(CountInFile(RecordKind::kEcho), 1);
   EXPECT_EQ(CountSent(MessageKind::kSend), 1) << "the second sync is under way";
   driver_->OnSynced(driver_->log().Sync());
   EXPECT_EQ(CountSent(MessageKind::kSend), 2);
@@ -385,6 +385,8 @@ TEST_F(DriverTest, WhatIsNewsComesAtTheTimeOfItsTurn) {
   Ask(2, WriteOf("b", "2"));
   const FullDisk disk(kSegmentHeaderBytes + driver_->log().bytes());
   Settle();
+  now_ = now_ + kSecond;
+  driver_->OnSynced(driver_->log().Sync());
   EXPECT_EQ(clock.refused, 1);
 }
 
@@ -442,7 +444,6 @@ void DriverTest::WriteForLong() {
   // Something else has taken all the room that there was.
   folder_.SetCapacity(folder_.used());
   for (const uint64_t end = i + 2000; i < end && !HasFailure(); ++i) write(i);
-  EXPECT_GE(disk_.size(), 6u) << "it was full, and was not, several times";
   for (size_t told = 0; told < disk_.size(); ++told) {
     EXPECT_EQ(disk_[told].empty(), told % 2 == 1) << told;
   }
@@ -454,11 +455,13 @@ void DriverTest::WriteForLong() {
 
 TEST_F(DriverTest, OnAFullDiskASnapshotForWhichRoomWasKeptFreesTheLog) {
   WriteForLong();
+  EXPECT_TRUE(disk_.empty()) << "before the disk refuses any write";
 }
 
 TEST_F(DriverTest, SoItDoesWhereWritingOverTheMarkNeedsRoom) {
   folder_.CopyOnWrite();
   WriteForLong();
+  EXPECT_GE(disk_.size(), 6u) << "it was full, and was not, several times";
 }
 
 TEST_F(DriverTest, CleaningWaitsForItsValuesWhileWritesGoOn) {

@@ -173,7 +173,7 @@ bool Epochs::HasRoomForSnapshot() const {
   const uint64_t needed =
       replica().store().snapshot_bytes() + 2 * config_.segment_bytes();
   return !local_.driver().disk_is_full() &&
-         local_.disk().free_bytes().value_or(needed) >= needed;
+         local_.driver().log().free_bytes().value_or(needed) >= needed;
 }
 
 void Epochs::PassOn(NodeSet to) {

@@ -101,11 +101,11 @@ absl::Status LocalReplica::Load(const Start& start) {
   }
   std::optional<LongStart> meanwhile;
   meanwhile.emplace(&loop_, start.silence, start.meanwhile);
+  const uint64_t free_bytes = directory_->FreeBytes();
   absl::StatusOr<SegmentedLog::Opened> opened = SegmentedLog::Open(
       std::move(directory_),
       LogIdentity{LogClusterId(config_), core.self, core.epoch},
-      config_.segment_bytes(), &payloads_,
-      FreeBytes(config_.data_dir()).value_or(UINT64_MAX));
+      config_.segment_bytes(), &payloads_, free_bytes);
   if (!opened.ok()) return opened.status();
   const bool has_records = !opened->records.empty();
   payloads_.ReadFrom(opened->log.get());
@@ -156,8 +156,6 @@ absl::Status LocalReplica::Load(const Start& start) {
       std::make_unique<MemoryCare>(config_.memory_max(), start.weak_quorum,
                                    &loop_, driver_.get(), &narrator_);
   disk_ = std::make_unique<DiskWatch>(&loop_, driver_.get(), &narrator_);
-  reclaimer_ =
-      std::make_unique<SpaceReclaimer>(disk_.get(), driver_.get(), &narrator_);
   damaged_keys_ = std::make_unique<DamagedKeys>(driver_.get(), &narrator_);
   prefetcher_ = std::make_unique<ValuePrefetcher>(&loop_, &driver_->log());
   return OpenFounding(has_records);
@@ -238,15 +236,16 @@ absl::Status LocalReplica::BeginRecording() {
 void LocalReplica::Turn() {
   is_replaying_ = is_replaying_ && replica().IsApplying();
   log_care().Turn();
-  reclaimer().Turn(loop_.now());
   damaged_keys().Turn(loop_.now());
   disk().Turn();
   const SegmentedLog& log = driver().log();
-  memory().NoteDisk({.holds_values = disk().holds_values(),
-                     .is_short = disk().is_short(),
-                     .is_stalled = driver().disk_is_full() || disk().hangs(),
-                     .segment_bytes = log.segment_bytes()},
-                    log.bytes() + disk().free_bytes().value_or(0));
+  const ValueSegments::Usage& values = log.values().usage();
+  memory().NoteDisk(
+      {.holds_values = std::max(values.retired_bytes, values.live_bytes) >
+                       4 * log.segment_bytes(),
+       .is_short = disk().is_nearly_full(),
+       .is_stalled = driver().disk_is_full() || disk().hangs()},
+      log.bytes() + log.free_bytes().value_or(0));
   memory().Turn();
   if (loop_.now() >= check_hazards_at_) LogHazards();
 }
@@ -281,9 +280,6 @@ void LocalReplica::LogHazards() {
 }
 
 void LocalReplica::StartSync() {
-  const uint64_t position = driver().log().position();
-  const uint64_t bytes =
-      position - std::min(position, std::exchange(synced_position_, position));
   const bool is_first = driver().log().last() > Token(0) &&
                         !std::exchange(has_synced_record_, true);
   sync_->Start(
@@ -294,8 +290,10 @@ void LocalReplica::StartSync() {
         sync_took_ = EventLoop::ReadClock() - began;
         return status.ok() && is_first ? markers_.RemovePermission() : status;
       },
-      [this, bytes](const absl::Status& status) {
-        sync_time_.NoteSync(sync_took_, bytes);
+      [this](const absl::Status& status) {
+        const SegmentedLog& log = driver().log();
+        if (log.syncs_files())
+          sync_time_.NoteSync(sync_took_, log.sync_bytes());
         driver().OnSynced(status);
       });
 }
@@ -319,7 +317,6 @@ std::optional<Payload> LocalReplica::Read(const Payload& on_disk) {
 void LocalReplica::Hear(NodeId peer, const std::string& key,
                         const Vitals& vitals) {
   memory().Hear(peer, key, vitals);
-  reclaimer().Hear(loop_.now(), peer, vitals);
   founding_->NotePeer(peer, vitals.founding, voters(), vitals.delivered);
 }
 
@@ -338,8 +335,6 @@ Vitals LocalReplica::OwnVitals() const {
           .memory_max = memory().max(),
           .memory_used = memory().used(),
           .states = replica().Marks(),
-          .data_bytes = reclaimer().IntactDataBytes(),
-          .disk_is_on_reserve = driver().log().is_on_reserve(),
           .founding = driver().is_suspended() ? FoundingState::kWaiting
                                               : founding().state(),
           .delivered = DeliveredBy(replica()),

@@ -42,7 +42,6 @@
 #include "node/run/log_care.h"
 #include "node/run/long_start.h"
 #include "node/run/memory_care.h"
-#include "node/run/space_reclaimer.h"
 #include "node/run/value_prefetcher.h"
 #include "node/status/hazards.h"
 #include "node/tell/narrator.h"
@@ -88,7 +87,6 @@ class LocalReplica {
   Driver& driver() const { return Loaded(driver_); }
   LogCare& log_care() const { return Loaded(log_care_); }
   DiskWatch& disk() const { return Loaded(disk_); }
-  SpaceReclaimer& reclaimer() const { return Loaded(reclaimer_); }
   DamagedKeys& damaged_keys() const { return Loaded(damaged_keys_); }
   MemoryCare& memory() const { return Loaded(memory_); }
   ValuePrefetcher& prefetcher() const { return Loaded(prefetcher_); }
@@ -108,8 +106,7 @@ class LocalReplica {
 
   Time NextDeadline() const {
     return std::min({driver().NextDeadline(), log_care().NextDeadline(),
-                     disk().NextDeadline(), reclaimer().NextDeadline(),
-                     damaged_keys().NextDeadline()});
+                     disk().NextDeadline(), damaged_keys().NextDeadline()});
   }
   // Once in each iteration, before the driver's FinishTurn.
   void Turn();
@@ -118,7 +115,8 @@ class LocalReplica {
   bool TakeAlarm() {
     const Time jumped_at = replica().clocks().jumped_at();
     const bool has_jumped = std::exchange(jumped_at_, jumped_at) != jumped_at;
-    return (!std::exchange(was_short_, disk().is_short()) && was_short_) ||
+    return (!std::exchange(was_short_, disk().is_nearly_full()) &&
+            was_short_) ||
            has_jumped;
   }
   // For DriverHost::StartSync.
@@ -167,12 +165,10 @@ class LocalReplica {
   std::unique_ptr<membership::Founding> founding_;
   bool has_synced_record_ = false;
   flow::SyncTime sync_time_;
-  uint64_t synced_position_ = 0;
   Duration sync_took_ = 0;  // The sync's thread writes it.
   std::unique_ptr<SyncThread> sync_;
   std::unique_ptr<LogCare> log_care_;
   std::unique_ptr<DiskWatch> disk_;
-  std::unique_ptr<SpaceReclaimer> reclaimer_;
   std::unique_ptr<DamagedKeys> damaged_keys_;
   std::unique_ptr<MemoryCare> memory_;
   std::unique_ptr<ValuePrefetcher> prefetcher_;

@@ -63,9 +63,6 @@ void LogCare::OnDamaged(const LogCheck::Finding& finding) {
       damaged_.try_emplace(finding.segment, Damage{finding.path});
   Damage& damage = found->second;
   if (is_new) {
-    // Of no record there is none yet.
-    const bool has_snapshots = driver_.replica().SnapshotBytesMax() > 0 ||
-                               driver_.log().last() == Token(0);
     narrator_.Error(
         "log_damaged",
         absl::StrCat(
@@ -73,12 +70,9 @@ void LogCare::OnDamaged(const LogCheck::Finding& finding) {
             !driver_.log().IsNeeded(finding.segment)
                 ? "this node is moving its values out of that file. Check the "
                   "disk for faults"
-            : has_snapshots
-                ? "this node is writing a snapshot to replace that file. Do "
+                : "this node is writing a snapshot to replace that file. Do "
                   "not stop the node until it logs that the file is removed: "
-                  "it would not restart. Check the disk for faults"
-                : "this node would not restart, and its mode has no snapshots: "
-                  "back up the data before you stop it"));
+                  "it would not restart. Check the disk for faults"));
   } else {
     if (driver_.is_mending() || --damage.left > 0) return;
     damage.passes = std::min(2 * damage.passes, kPassesMax);

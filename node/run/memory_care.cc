@@ -10,6 +10,7 @@
 #include "core/etcd/apply.h"
 #include "core/event.h"
 #include "core/out_of_memory.h"
+#include "core/service/command_bytes.h"
 #include "core/types.h"
 #include "node/status/hazards.h"
 
@@ -19,6 +20,7 @@ namespace {
 constexpr Duration kLookEvery = kSecond;
 constexpr size_t kPinsMax = 16;
 constexpr uint64_t kShedPercent = 60;
+constexpr uint64_t kShedLittlePercent = 80;
 // So long the entries that are about to be dropped do not count as used.
 constexpr Duration kShedTime = 30 * kSecond;
 // Once there was a warning, the next one comes only after it has been as little.
@@ -26,15 +28,18 @@ constexpr uint64_t kEnoughPercent = kMemoryScarcePercent - 10;
 
 std::string MiB(uint64_t bytes) { return absl::StrCat(bytes >> 20, " MiB"); }
 
-// What a refusal adds if the history takes much of the space, and nodes may not compact it.
-std::string DescribeRetained(const Store& store) {
+// What a refusal adds if the history takes much of the space, and nodes do not compact it.
+std::string DescribeHistory(const Store& store, bool is_disk) {
   const KeyHistory* const history = store.history();
-  if (history == nullptr || history->retention().follows_memory ||
-      history->bytes() <= store.bytes() / 8)
-    return "";
-  return absl::StrCat(" The retention keeps an MVCC history of ",
-                      MiB(history->bytes()),
-                      ": compact it, or lower `distdb retention --max_size`.");
+  if (history == nullptr || history->bytes() <= store.bytes() / 8) return "";
+  if (!history->retention().follows_memory) {
+    return absl::StrCat(
+        " The retention keeps an MVCC history of ", MiB(history->bytes()),
+        ": compact it, or lower `distdb retention --max_size`.");
+  }
+  return is_disk ? absl::StrCat(" The MVCC history takes ",
+                                MiB(history->bytes()), ": compact it.")
+                 : "";
 }
 
 }  // namespace
@@ -61,38 +66,48 @@ void MemoryCare::Hear(NodeId peer, const std::string& key,
                       const Vitals& vitals) {
   const bool is_stalled = vitals.disk_is_full || vitals.disk_hangs;
   stalled_ = is_stalled ? stalled_.With(peer) : stalled_.Without(peer);
-  const bool is_on_reserve =
-      vitals.disk_is_on_reserve && driver_->HasLogOrder();
-  const bool is_short = is_on_reserve || (vitals.disk_is_nearly_full &&
-                                          driver_->log().HasManyValues());
-  // A stalled peer's memory holds entries that wait, and one on its reserve stalls again and again.
-  // Under grants the quotas bound the data.
+  // A stalled peer's memory holds entries that wait. Under grants the quotas bound the data.
   const bool limits_writes =
-      !is_stalled && !is_on_reserve && driver_->replica().grants() == nullptr;
-  gate_.Hear(
-      {peer, vitals.memory_used, vitals.memory_max, is_short, limits_writes},
-      key);
+      !is_stalled && driver_->replica().grants() == nullptr;
+  gate_.Hear({peer, vitals.memory_used, vitals.memory_max,
+              vitals.disk_is_nearly_full, limits_writes},
+             key);
 }
 
-absl::Status MemoryCare::Admit(const Command& command, bool restores) {
-  if (gate_.Admits(command, used(), restores)) return absl::OkStatus();
-  const std::string retained = DescribeRetained(driver_->replica().store());
-  if (const auto node = gate_.ShortOfDisk()) {
-    if (driver_->log().HasManyValues() ||
-        node != driver_->replica().config().self)
-      return absl::ResourceExhaustedError(
-          absl::StrCat(OutOfDisk(*node).message(), retained));
-    return absl::UnavailableError(absl::StrCat(
-        "the disk is full: writes resume when space is available, or when keys "
-        "are deleted",
-        retained.empty() ? "" : ".", retained));
+absl::Status MemoryCare::OutOfDiskAt(NodeId node) const {
+  return absl::ResourceExhaustedError(absl::StrCat(
+      OutOfDisk(node).message(),
+      DescribeHistory(driver_->replica().store(), /*is_disk=*/true)));
+}
+
+absl::Status MemoryCare::CheckDisks(const Command& command) const {
+  const std::optional<NodeId> node = gate_.ShortOfDisk();
+  return node.has_value() && gate_.BytesKept(command) > 0 ? OutOfDiskAt(*node)
+                                                          : absl::OkStatus();
+}
+
+absl::StatusOr<uint64_t> MemoryCare::Admit(const Command& command,
+                                           bool restores) {
+  const Replica& replica = driver_->replica();
+  const space::Budget& budget = driver_->budget();
+  const size_t kept = gate_.BytesKept(command);
+  const uint64_t cost = space::Budget::CostOf(BytesWritten(command), kept);
+  if (kept == 0) {
+    if (budget.AdmitsDeleting(cost)) return cost;
+    return absl::UnavailableError(
+        budget.AdmitsDeleting(1)
+            ? "the disk is full, and has no room for so large a request: it "
+              "was not applied; send fewer keys at once"
+            : "the disk is full: writes resume when space is available");
   }
+  if (!budget.AdmitsAdding(cost)) return OutOfDiskAt(replica.config().self);
+  if (const auto node = gate_.ShortOfDisk()) return OutOfDiskAt(*node);
+  if (gate_.Admits(command, used(), restores)) return cost;
   gate_.NoteRefused(command);
-  const std::string cause =
-      HazardsOf(driver_->replica(), Tightest().percent()).tombstones;
-  return absl::ResourceExhaustedError(
-      absl::StrCat(OutOfMemory().message(),
-                   cause.empty() ? "" : " " + cause + ".", retained));
+  const std::string cause = HazardsOf(replica, Tightest().percent()).tombstones;
+  return absl::ResourceExhaustedError(absl::StrCat(
+      OutOfMemory().message(), cause.empty() ? "" : " " + cause + ".",
+      DescribeHistory(replica.store(), /*is_disk=*/false)));
 }
 
 bool MemoryCare::Pin(Revision revision) {
@@ -117,7 +132,7 @@ void MemoryCare::ShedRetained() {
   // A member without a working disk may lag for long, and must not stop the writes of all.
   const bool sheds =
       !stalled_.empty() && percent >= kShedPercent &&
-      retained > max() / (percent < kMemoryHighPercent ? 4 : 16) &&
+      retained > max() / (percent < kShedLittlePercent ? 4 : 16) &&
       driver_->HasLogOrder();
   sheds_since_ = sheds && retained >= shed_bytes_ / 2
                      ? std::min(sheds_since_, now)
@@ -128,7 +143,8 @@ void MemoryCare::ShedRetained() {
       (!sheds && (percent < kMemoryScarcePercent || retained <= max() / 4)))
     return;
   shed_at_ = now + kLookEvery;
-  driver_->RequestSnapshot(sheds, "memory is scarce");
+  driver_->Handle(Reclaim{sheds ? Reclaim::Need::kShort : Reclaim::Need::kNone,
+                          /*wants_snapshot=*/true});
 }
 
 void MemoryCare::Turn() {
@@ -158,17 +174,14 @@ void MemoryCare::Turn() {
     grant = &own->second;
   }
   std::optional<etcd::Request> request;
-  // The peers ignore the memory of a node on its reserve, too.
-  const uint64_t counted = driver_->log().is_on_reserve() ? 0 : used();
   // What the last compaction has left may be enough, once it is freed.
   if (history->first() == history->FirstOf(history->compacted()))
-    request = gate_.Relief(counted,
-                           /*has_full_peer=*/!stalled_.empty());
+    request = gate_.Relief(used());
   if (request.has_value()) {
     narrator_->Info(
         "memory",
         absl::StrCat("compacting the MVCC history of ", MiB(history->bytes()),
-                     gate_.ShortOfDisk().has_value() || !stalled_.empty()
+                     gate_.ShortOfDisk().has_value()
                          ? " to make room on disk"
                          : " to make room; raise memory_max to keep more"));
   } else if (grant == nullptr || grant->CoversAll()) {

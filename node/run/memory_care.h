@@ -16,6 +16,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "core/command.h"
 #include "core/event.h"
 #include "core/membership/weak_quorum.h"
@@ -54,8 +55,10 @@ class MemoryCare {
     disk_bytes_ = disk_bytes;
     gate_.NoteDisk(disk, driver_->replica().Voters());
   }
-  // OK, or why there is no room for the command.
-  absl::Status Admit(const Command& command, bool restores);
+  // The command's cost in disk space (core/space/budget.h), or why there is no room for it.
+  absl::StatusOr<uint64_t> Admit(const Command& command, bool restores);
+  // For a write that has waited since: the disks may have filled meanwhile.
+  absl::Status CheckDisks(const Command& command) const;
   std::optional<NodeId> Alarm() const { return gate_.Alarm(used()); }
   bool IsShort() const {
     return Tightest().percent() >= kMemoryScarcePercent || Alarm().has_value();

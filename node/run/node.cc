@@ -99,11 +99,9 @@ absl::StatusOr<std::unique_ptr<Node>> Node::Create(const NodeOptions& options,
     if (!options.first_start.has_value() ||
         !(absl::IsResourceExhausted(started) || absl::IsUnavailable(started)))
       return started;
-    const std::string why =
-        absl::StrCat("this node cannot ",
-                     options.reopening.has_value() ? "reopen its log"
-                                                   : "enter the next epoch",
-                     ", and keeps trying: ", started.message());
+    const std::string why = absl::StrCat(
+        "this node cannot enter the next epoch, and keeps trying: ",
+        started.message());
     if (std::exchange(logged, started) != started)
       node->narrator_.Error("members", why);
     node.reset();  // Its ports close, so that clients use other nodes.
@@ -348,20 +346,6 @@ absl::Status Node::Run() {
                                  "write was not applied; use another node"));
       return members_.status();
     }
-    if (status.ok() && !request_gate_.drains_since().has_value()) {
-      reopening_ =
-          local_.reclaimer().WantedReopening(loop_->now(), options_.reopening);
-    }
-    if (reopening_.has_value()) {
-      narrator_.Info(
-          "disk",
-          "to make room, this node drops the writes that its disk has refused, "
-          "and restarts from its log");
-      Abandon(
-          absl::UnavailableError("this node's disk is full, so the write was "
-                                 "not applied; use another node"));
-      return status;
-    }
     if (epochs != nullptr && status.ok() &&
         !request_gate_.drains_since().has_value())
       epochs->Turn(loop_->now(), *manager_);
@@ -395,12 +379,9 @@ absl::Status Node::Run() {
 }
 
 std::optional<NodeOptions> Node::OptionsForSuccessor() const {
-  NodeOptions next = options_;
-  if (reopening_.has_value()) {
-    next.reopening = reopening_;
-  } else if (members_.epochs() == nullptr || !members_.epochs()->HasEnded()) {
+  if (members_.epochs() == nullptr || !members_.epochs()->HasEnded())
     return std::nullopt;
-  }
+  NodeOptions next = options_;
   next.keys = members_.keys();
   next.config = successor_config_;
   next.first_start = reporter_.first_start();
@@ -544,7 +525,6 @@ void Node::OnPeerUp(NodeId peer) {
                  {{"peer", NumberOf(peer)}});
   members_.NoteLinkUp(peer);
   local_.log_care().OnPeerUp();
-  local_.reclaimer().OnPeerUp();
   local_.driver().Handle(PeerUp{peer});
 }
 
@@ -753,7 +733,8 @@ void Node::OnDisk(const std::string& why) {
   if (peers_.is_open()) peers_.links().TellVitals();
   if (why.empty())
     return narrator_.Info("disk", "the disk accepts writes again");
-  narrator_.Error("disk", why);
+  narrator_.Error("disk", absl::StrCat(why, "; this node needs ",
+                                       local_.disk().DescribeMissingBytes()));
 }
 
 void Node::Answer(Reply reply) {

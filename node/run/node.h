@@ -63,7 +63,6 @@
 #include "node/run/reporter.h"
 #include "node/run/request_gate.h"
 #include "node/run/signal_watch.h"
-#include "node/run/space_reclaimer.h"
 #include "node/run/unconfirmed_tail.h"
 #include "node/run/user_directory.h"
 #include "node/status/clock_watch.h"
@@ -85,9 +84,8 @@ class Node : private PeerObserver, private DriverHost {
   // log can no longer be written: the process must end. Aborted: it holds something else than
   // most others, and is to start again without its log.
   absl::Status Run();
-  // Set if Run has returned because the epoch has ended, or to reopen the log. Another Node must
-  // then take over. These include what was reloaded, and nothing else that has changed in the
-  // files.
+  // Set if Run has returned because the epoch has ended. Another Node must then take over. These
+  // include what was reloaded, and nothing else that has changed in the files.
   std::optional<NodeOptions> OptionsForSuccessor() const;
   // Requires those options. Copies of its sockets, for that Node.
   ClientListeners ListenersForSuccessor() const;
@@ -206,7 +204,6 @@ class Node : private PeerObserver, private DriverHost {
   uint64_t corrected_ = 0;  // Keys, as it was told.
   TimerId certificate_timer_;
   std::unique_ptr<CertificateWatch> certificate_watch_;
-  std::optional<SpaceReclaimer::Reopening> reopening_;  // Run has ended for it.
 };
 
 }  // namespace distdb

@@ -19,7 +19,6 @@
 #include "node/api/users.h"
 #include "node/config/client_tls.h"
 #include "node/config/config.h"
-#include "node/run/space_reclaimer.h"
 #include "node/tell/narrator.h"
 
 namespace distdb {
@@ -53,8 +52,6 @@ struct NodeOptions {
   std::optional<bool> debug;
   // When the process's first Node started, if this one continues it.
   std::optional<Time> first_start;
-  // Set if an earlier Node of this process has reopened the log.
-  std::optional<SpaceReclaimer::Reopening> reopening;
 };
 
 }  // namespace distdb

@@ -118,7 +118,7 @@ NodeView Reporter::View() const {
   view.values_damaged = local_.driver().log().values().damaged();
   view.fails_many_reads = local_.damaged_keys().DoManyReadsFail();
   view.log_read_time = local_.progress().reads.time;
-  view.disk_free_bytes = local_.disk().free_bytes();
+  view.disk_free_bytes = local_.driver().log().free_bytes();
   view.driver = local_.driver().stats();
   view.cluster = stats_;
   view.writes_pending = local_.driver().writes_pending();

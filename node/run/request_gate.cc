@@ -1,6 +1,5 @@
 #include "node/run/request_gate.h"
 
-#include "core/service/command_bytes.h"
 #include "node/status/status_text.h"
 
 namespace distdb {
@@ -50,20 +49,16 @@ absl::Status RequestGate::CheckStaleRead() const {
       "without a quorum; use another node");
 }
 
-absl::Status RequestGate::CheckWrite(const Request& write, bool restores) {
+absl::StatusOr<uint64_t> RequestGate::CheckWrite(const Request& write,
+                                                 bool restores) {
   if (peers_.links().StandsAside()) {
     return absl::UnavailableError(
         "another process is running as this node, so the request was not "
         "applied; see this node's log output");
   }
-  if (absl::Status room = local_.memory().Admit(write.command, restores);
-      !room.ok())
-    return room;
-  if (local_.driver().WouldBlockLog(BytesWritten(write.command))) {
-    return absl::UnavailableError(
-        "the disk is full, and has no room for so large a request: it was not "
-        "applied; send fewer keys at once");
-  }
+  absl::StatusOr<uint64_t> cost =
+      local_.memory().Admit(write.command, restores);
+  if (!cost.ok()) return cost;
   if (write.timeout > 0 ? local_.disk().is_lost() : local_.disk().hangs()) {
     ++stats_.writes_dropped;
     return absl::UnavailableError(
@@ -71,7 +66,7 @@ absl::Status RequestGate::CheckWrite(const Request& write, bool restores) {
         "another node");
   }
   local_.memory().NoteTaken(write);
-  return absl::OkStatus();
+  return cost;
 }
 
 }  // namespace distdb

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "core/check.h"
 #include "core/event.h"
 #include "core/types.h"
@@ -44,7 +45,8 @@ class RequestGate {
   // For each read that no quorum confirms.
   absl::Status CheckStaleRead() const;
   // Requires that CheckAny has passed. The steps of a restore may use more memory.
-  absl::Status CheckWrite(const Request& write, bool restores);
+  // The result is its cost in disk space (core/space/budget.h).
+  absl::StatusOr<uint64_t> CheckWrite(const Request& write, bool restores);
 
  private:
   const LocalReplica& local_;

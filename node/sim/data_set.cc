@@ -49,7 +49,8 @@ size_t DataSet::BytesPerKey() const {
 
 std::string DataSet::ValueOf(absl::string_view name) const {
   std::string value = absl::StrCat("<", name, ">");
-  value.resize(value_bytes_, '.');
+  const bool is_long = is_mixed_ && absl::EndsWith(name, "00");
+  value.resize(is_long ? 500 : value_bytes_, '.');
   return value;
 }
 

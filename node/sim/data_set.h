@@ -35,6 +35,8 @@ class DataSet {
   void Await(absl::string_view failure,
              absl::FunctionRef<absl::Status()> attempt);
 
+  // From now on one value in a hundred is long enough to keep its segment on disk.
+  void MixInLongValues() { is_mixed_ = true; }
   // Writes a few new keys. After a failure, the next call writes the same ones.
   absl::Status TryToGrow();
   void Grow(size_t bytes);
@@ -69,6 +71,7 @@ class DataSet {
   EtcdConnection etcd_;
   std::map<std::string, std::string> values_;
   size_t next_key_ = 0;
+  bool is_mixed_ = false;
 };
 
 }  // namespace distdb::node_sim

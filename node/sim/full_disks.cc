@@ -1,9 +1,12 @@
 #include "node/sim/full_disks.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -21,7 +24,7 @@ namespace {
 
 // Deleting four fifths of this frees the margin that a node needs to take writes.
 constexpr size_t kDataBytes = 3 << 20;
-// Nodes compact no history below 16 MiB to make room, and retain at least as much for a peer.
+// More than the nodes retain for a peer.
 constexpr size_t kLargeDataBytes = 17 << 20;
 // A node looks at its free space every 5 s.
 constexpr Duration kNoticeTime = 7 * kSecond;
@@ -73,6 +76,69 @@ class FillAtSnapshot : private StepObserver {
   bool has_filled_ = false;
 };
 
+// The invariant of core/space/budget.h.
+class SnapshotsFit : private StepObserver {
+ public:
+  explicit SnapshotsFit(Story* story) : story_(*story) {}
+
+ private:
+  void BeforeStep(const Replica& replica, const Event& event) override {
+    const auto expect = [&](bool holds, absl::string_view what) {
+      if (holds) return;
+      story_.Expect(
+          Own().space, false,
+          absl::StrCat("node ", replica.config().self.value() + 1, " ", what));
+    };
+    expect(!std::holds_alternative<PersistFailed>(event) ||
+               !replica.IsMakingRoom(),
+           "has no room for the snapshot that would free its log");
+    const auto* const reclaim = std::get_if<Reclaim>(&event);
+    expect(reclaim == nullptr || reclaim->need != Reclaim::Need::kStuck,
+           "stays below the floor of its disk space");
+  }
+  void AfterStep(const Replica&, const Event&, const Effects&) override {}
+
+  Story& story_;
+};
+
+// A machine loses power during one of the next snapshots.
+class CutAtSnapshot : private StepObserver {
+ public:
+  CutAtSnapshot(Dice dice, Cluster* cluster, Story* story)
+      : cluster_(*cluster),
+        story_(*story),
+        records_left_(1 + dice.Below(40)),
+        delay_(dice.Within(5 * kMillisecond)) {}
+  const Node* victim() const { return victim_; }
+
+ private:
+  void AfterStep(const Replica& replica, const Event& /*event*/,
+                 const Effects& effects) override {
+    if (!std::ranges::contains(effects.persist, RecordKind::kSnapshotEntries,
+                               &Record::kind) ||
+        --records_left_ != 0)
+      return;
+    Node* const node = cluster_.Nodes()[replica.config().self.value()];
+    victim_ = node;
+    story_.Tell("fault", node->name() + " loses power during a snapshot");
+    host::Host& host = *host::Host::Current();
+    host.Spawn(operator_, "power", [&host, node, delay = delay_] {
+      host.Sleep(delay);
+      host.CutPower(node->machine);
+      host.Sleep(kSecond);
+      node->machine.has_power = true;
+      return 0;
+    });
+  }
+
+  Cluster& cluster_;
+  Story& story_;
+  host::Machine& operator_ = host::Host::Current()->self().machine;
+  uint64_t records_left_;
+  const Duration delay_;
+  const Node* victim_ = nullptr;
+};
+
 // Each renewal is a log entry, so the nodes' timers fire at different indexes.
 void StartRenewals(const Node& server, DataSet& data) {
   etcdserverpb::LeaseGrantRequest grant;
@@ -112,13 +178,15 @@ void AwaitWriteAt(const Node& node, DataSet& data) {
   });
 }
 
-void AwaitSegmentsBelow(uint64_t limit, const Node& node, DataSet& data) {
+void AwaitSegmentsBelow(uint64_t limit, const Node& node, DataSet& data,
+                        absl::FunctionRef<bool()> is_excused) {
   data.Await(node.name() + " frees too little space", [&] {
     const uint64_t bytes = SegmentBytesOf(node);
-    return bytes < limit ? absl::OkStatus()
-                         : absl::ResourceExhaustedError(
-                               absl::StrCat("its segments take ", bytes,
-                                            " bytes, not less than ", limit));
+    return bytes < limit || is_excused()
+               ? absl::OkStatus()
+               : absl::ResourceExhaustedError(
+                     absl::StrCat("its segments take ", bytes,
+                                  " bytes, not less than ", limit));
   });
 }
 
@@ -146,6 +214,9 @@ void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
                : HasShortValues(dice) ? kShortValueBytes
                                       : long_bytes,
                Own().space, &story);
+  if (HasShortValues(dice) && dice.For("mixed").OneIn(3))
+    data.MixInLongValues();
+  const SnapshotsFit invariant(&story);
   const auto is_running = [](const Node& node) { return node.holds == 0; };
   for (const Node* const node : cluster.Nodes()) AwaitWriteAt(*node, data);
   for (int down = dice.OneIn(3) ? 0 : RowOf(plan.mode).faults_max(plan.voters);
@@ -184,6 +255,9 @@ void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
 
   AwaitReadiness(server, data);
   const uint64_t before = SegmentBytesOf(server);
+  std::optional<CutAtSnapshot> power_cut;
+  if (dice.For("power").OneIn(2))
+    power_cut.emplace(dice.For("cut"), &cluster, &story);
   // If each segment keeps some values, cleaning must copy them before it frees anything.
   data.DeleteAllButEvery(
       dice.OneOf<size_t>({0, 5, 5}),
@@ -193,7 +267,11 @@ void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
   // data needs their space.
   if (is_tiny) data.Grow(kDataBytes / 3);
   for (const Node* const node : running) {
-    if (!is_tiny) AwaitSegmentsBelow(before * 2 / 3, *node, data);
+    // After a restart a node does not know that its data has shrunk, and frees only what it needs.
+    const auto may_wait = [&] {
+      return is_tiny || (power_cut.has_value() && power_cut->victim() == node);
+    };
+    AwaitSegmentsBelow(before * 2 / 3, *node, data, may_wait);
     AwaitWriteAt(*node, data);
   }
   data.Grow(50'000);
@@ -209,7 +287,6 @@ void FillOneDiskAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
       *cluster.Pick(dice, [&](const Node& each) { return &each != &full; });
   const bool is_large = dice.OneIn(3);
   const bool misses_most = is_large && dice.OneIn(3);
-  // Without stored values it has nothing to evict.
   const bool is_short = !is_large && HasShortValues(dice);
   DataSet data(plan, server,
                is_large   ? 120'000
@@ -243,6 +320,9 @@ void FillOneDiskAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
     story.Tell("fault", full.name() + " is killed");
     host.Kill(*full.process);
   }
+  host.Sleep(dice.Within(4 * kNoticeTime));
+  story.Tell("operator", "enlarges the disk of " + full.name());
+  full.machine.disk.LeaveFree(1 << 30);
   AwaitWriteAt(full, data);
   data.Verify(full);
 }

@@ -10,12 +10,12 @@
 namespace distdb::node_sim {
 
 // Clients or another program fill all disks. Deleting and compacting must free space and let
-// writes resume, also while f voters are down and a lease is renewed.
+// writes resume, also while f voters are down, a lease is renewed, and a machine loses power.
 void FillAllDisksAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
                           Story& story);
 
 // Another program fills one disk. The other nodes must take writes and keep their history. Once
-// the data fits, that node must catch up without an operator. The cluster tolerates a fault.
+// that node gets space, it must catch up. The cluster tolerates a fault.
 void FillOneDiskAndCheck(const Plan& plan, Dice dice, Cluster& cluster,
                          Story& story);
 

@@ -324,7 +324,7 @@ constexpr StatusField kFields[] = {
      "How many bytes of writes this node may have in flight.",
      [](View view) -> StatusValue { return view.write_window_bytes; },
      InfoSection::kNone, Brief::kOmitted, "distdb_write_window_bytes"},
-    {"memory_used", "Heap memory in use, in bytes.",
+    {"memory_used", "Heap memory in use, in bytes, without that of clients.",
      [](View view) -> StatusValue { return view.memory_used; },
      InfoSection::kNone, Brief::kOmitted, "distdb_memory_used_bytes"},
     {"memory_max", "The heap size at which writes that add data are refused.",
@@ -437,8 +437,7 @@ constexpr StatusField kFields[] = {
     {"members.disk_hangs",
      "Whether the log's disk is unresponsive, so that writes are refused."},
     {"members.disk_nearly_full",
-     "Whether the log's disk has less free space than the next snapshot may "
-     "need."},
+     "Whether the log's disk has no room for writes that add data."},
     {"members.since_seconds", "For how long it has been up, or down."},
     {"members.clock_offset_seconds",
      "How far that node's clock is ahead of the others'; 0: within tolerance."},

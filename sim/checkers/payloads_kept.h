@@ -58,9 +58,8 @@ class PayloadsKept final : public StateChecker {
                        (receive->message.kind == MessageKind::kWatermark ||
                         receive->message.kind == MessageKind::kCollected);
     if (tells) HearMessage(at, node, *receive, replica);
-    const auto* const request = std::get_if<LoadFailed>(&event);
-    if (request != nullptr && request->token == LoadFailed::kLastRoom)
-      NoteFullDisk(node);
+    const auto* const reclaim = std::get_if<Reclaim>(&event);
+    if (reclaim != nullptr && reclaim->is_short()) NoteFullDisk(node);
     if (!effects.proposed.empty() || !effects.delivered.empty() ||
         effects.discard_before != Token(0)) {
       CheckEffects(at, node, effects, replica);

@@ -48,6 +48,7 @@ class Disk {
     Nowait nowait = Nowait::kWorks;
     Time hangs_until;  // For syncs. It may be lowered again.
     Time reads_hang_until;
+    Time writes_hang_until;
     bool fails_reads = false;
     uint64_t failed_reads = 0;
     bool fails_next_sync = false;

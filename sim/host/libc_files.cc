@@ -56,6 +56,7 @@ ssize_t AdmitWrite(Host& host, int fd, off_t offset, absl::string_view bytes) {
   if (bytes.empty()) return 0;
   Process& process = host.self();
   Disk& disk = process.machine.disk;
+  Hang(host, disk.faults().writes_hang_until);
   const auto begin = static_cast<uint64_t>(offset);
   const auto size = static_cast<uint64_t>(SizeOfFile(fd));
   uint64_t end = begin + bytes.size();

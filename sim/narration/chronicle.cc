@@ -59,6 +59,7 @@ absl::string_view HappeningKindName(Kind kind) {
                                                  "leadership transfer",
                                                  "seal",
                                                  "hold",
+                                                 "reclaim",
                                                  "start",
                                                  "restart",
                                                  "join",
@@ -216,20 +217,16 @@ void Chronicle::Describe(const Event& event, NodeId node,
     text = absl::StrCat("has read back ", RecordPhrase(loaded->record, names_));
     NoteInstance(loaded->record.instance, happening.instances);
   } else if (const auto* unread = std::get_if<LoadFailed>(&event)) {
-    const bool frees_space = unread->token == Token(0) ||
-                             unread->token == LoadFailed::kFreeSpace ||
-                             unread->token == LoadFailed::kShortOfSpace;
-    text = frees_space ? "is asked for a snapshot: " + unread->why
-                       : absl::StrCat("cannot read back record ",
-                                      unread->token.value(), ": ", unread->why);
-    if (unread->token == LoadFailed::kLastRoom)
-      text = "learns that " + unread->why;
-    if (unread->token == LoadFailed::kRoom)
-      text = absl::StrCat("has room for ", unread->room_bytes,
-                          " bytes on its disk");
-    if (unread->token == LoadFailed::kReserve)
-      text = absl::StrCat("has room for a snapshot of ", unread->room_bytes,
-                          " bytes");
+    text = unread->token == Token(0)
+               ? "is asked for a snapshot: " + unread->why
+               : absl::StrCat("cannot read back record ", unread->token.value(),
+                              ": ", unread->why);
+  } else if (const auto* reclaim = std::get_if<Reclaim>(&event)) {
+    text = absl::StrCat(
+        reclaim->wants_snapshot ? "is asked for a snapshot, and " : "",
+        reclaim->need == Reclaim::Need::kStuck ? "is out of disk space"
+        : reclaim->is_short()                  ? "is short of disk space"
+                                               : "has disk space left");
   } else if (const auto* up = std::get_if<PeerUp>(&event)) {
     text = absl::StrCat("has a channel to ", sim::Describe(up->peer));
   } else if (const auto* down = std::get_if<PeerDown>(&event)) {

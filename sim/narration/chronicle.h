@@ -65,6 +65,7 @@ struct Happening {
     kLetLead,
     kSeal,
     kHold,
+    kReclaim,
     // Not a step.
     kStart,
     kRestart,

@@ -196,6 +196,7 @@ class Diagram {
       case Kind::kLetLead:
       case Kind::kSeal:
       case Kind::kHold:
+      case Kind::kReclaim:
       case Kind::kPersistFailed:
       case Kind::kLoadFailed:
       case Kind::kOmitted:

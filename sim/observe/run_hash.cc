@@ -179,6 +179,11 @@ void RunHash::AddOtherEvent(const Event& event) {
             Add(seal.is_sealed, seal.ignored.bits());
           },
           [&](const HoldStore& hold) { Add(hold.is_held, 0); },
+          [&](const Reclaim& reclaim) {
+            Add(std::to_underlying(reclaim.need),
+                Pack(reclaim.wants_snapshot ? 1 : 0,
+                     reclaim.is_urgent ? 1 : 0));
+          },
       },
       event);
 }

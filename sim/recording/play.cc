@@ -16,10 +16,10 @@ namespace {
 
 absl::string_view KindName(const Event& event) {
   static constexpr absl::string_view kNames[] = {
-      "Tick",          "Receive",   "Request",    "Persisted",
-      "PersistFailed", "Loaded",    "LoadFailed", "PeerUp",
-      "PeerDown",      "RoundTrip", "Transit",    "PeerClock",
-      "ChangeMembers", "LetLead",   "SealEpoch",  "HoldStore"};
+      "Tick",      "Receive",    "Request",       "Persisted", "PersistFailed",
+      "Loaded",    "LoadFailed", "PeerUp",        "PeerDown",  "RoundTrip",
+      "Transit",   "PeerClock",  "ChangeMembers", "LetLead",   "SealEpoch",
+      "HoldStore", "Reclaim"};
   static_assert(std::size(kNames) == std::variant_size_v<Event>);
   return kNames[event.index()];
 }

@@ -142,8 +142,8 @@ class SpaceAndTransfers : public Observer {
  public:
   void OnStep(Time at, NodeId node, const Event& event,
               const Effects& effects) override {
-    if (const auto* const failed = std::get_if<LoadFailed>(&event))
-      requests.insert(failed->token);
+    if (const auto* const reclaim = std::get_if<Reclaim>(&event))
+      requests.insert(reclaim->need);
     if (effects.installed.has_value()) installed_at_[node] = at;
   }
   void OnCrash(Time at, NodeId node, Token) override {
@@ -151,7 +151,7 @@ class SpaceAndTransfers : public Observer {
         installed_at_.contains(node) && at == installed_at_[node] + 1;
   }
 
-  std::set<Token> requests;
+  std::set<Reclaim::Need> requests;
   bool has_crash_after_transfer = false;
 
  private:
@@ -164,8 +164,8 @@ TEST(CornersTest, SeedsFreeSpaceAndCrashJustAfterAStateTransfer) {
     SpaceAndTransfers seen;
     const auto has_all = [&] {
       return seen.has_crash_after_transfer &&
-             seen.requests.contains(LoadFailed::kFreeSpace) &&
-             seen.requests.contains(LoadFailed::kShortOfSpace);
+             seen.requests.contains(Reclaim::Need::kNone) &&
+             seen.requests.contains(Reclaim::Need::kShort);
     };
     for (uint64_t seed = 1; seed <= 3'000 && !has_all(); ++seed) {
       if (PlanOfSeed(seed, {.mode = mode}).disk.sheds_when_full)

@@ -31,7 +31,8 @@ std::string EventText(const Event& event) {
       "is asked to reconfigure",
       "is asked to transfer leadership",
       "is sealed or unsealed",
-      "pauses or resumes applying"};
+      "pauses or resumes applying",
+      "is asked to free space"};
   static_assert(std::size(kNames) == std::variant_size_v<Event>);
   return std::string(kNames[event.index()]);
 }

@@ -183,7 +183,7 @@ absl::Status ByteLog::Write(absl::Span<const Record> records,
         "space is unused");
   }
   if (!status.ok() || log_->segments() == segments ||
-      log_->reserve_bytes() >= room.snapshot_bytes) {
+      log_->reserve_bytes() >= room.floor_bytes) {
     return status;
   }
   return absl::InternalError(
@@ -191,26 +191,28 @@ absl::Status ByteLog::Write(absl::Span<const Record> records,
 }
 
 void ByteLog::BeginSync() {
-  const absl::Status status = log_->BeginSync(/*mark=*/false);
+  log_->BeginSync(/*mark=*/false);
+  const absl::Status status = log_->WriteFiles();
   DISTDB_CHECK(status.ok(), "a disk that works takes the mark");
   folder_->BeginSync();
   is_syncing_ = true;
 }
 
 void ByteLog::EndSync() {
-  absl::Status status = log_->Sync();
+  absl::Status status = log_->SyncFiles();
   folder_->EndSync();
   is_syncing_ = false;
-  if (status.ok()) status = log_->EndSync();
+  if (status.ok()) status = log_->MarkSynced();
   DISTDB_CHECK(status.ok(), "a disk that works syncs");
+  log_->EndSync();
 }
 
 void ByteLog::Rest() {
   if (!log_->HasUnsyncedMark()) return;
-  absl::Status status = log_->BeginSync(/*mark=*/true);
-  if (status.ok()) status = log_->Sync();
-  if (status.ok()) status = log_->EndSync();
+  log_->BeginSync(/*mark=*/true);
+  const absl::Status status = log_->Sync();
   DISTDB_CHECK(status.ok(), "a disk that works syncs the mark");
+  log_->EndSync();
 }
 
 void ByteLog::Discard(Token before, Token snapshots_before) {
@@ -264,7 +266,7 @@ void ByteLog::EndProcess(const ProcessEnd& end, DrawBelow draw) {
     } else if (!gets_name) {
       folder_->StopSyncs();
     }
-    (void)log_->Sync();
+    (void)log_->SyncFiles();
   }
   log_ = nullptr;
   is_syncing_ = false;

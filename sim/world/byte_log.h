@@ -80,6 +80,7 @@ class ByteLog final : public ValueLog {
   // not kept, or not used, the room for its snapshot.
   absl::Status Write(absl::Span<const Record> records,
                      const SegmentedLog::Room& room);
+  SegmentedLog* log() { return log_.get(); }
   void BeginSync();
   void EndSync();
   // Nothing has happened for a while: the node syncs its mark.

@@ -53,7 +53,7 @@ class Disk {
   bool IsSyncing() const { return covered_ > durable_; }
 
   // Moves the buffer to the file; also while an fsync is under way, which does
-  // not cover it. `room` is what the replica says of its snapshots.
+  // not cover it. `room` is what the budget of disk space demands.
   // ResourceExhausted where there is no room: then comes Refuse. Internal where
   // the node goes about its room in a wrong way. Requires HasAppended().
   absl::Status Write(const SegmentedLog::Room& room = {});
@@ -115,6 +115,9 @@ class Disk {
   std::optional<Record> ReadBack(const Record* found) const;
   // Null without bytes.
   ValueLog* value_log() const { return bytes_.get(); }
+  SegmentedLog* log() const {
+    return bytes_ == nullptr ? nullptr : bytes_->log();
+  }
   // After Recover: kept(), as the node reads it.
   std::vector<Record> TakeRecovered();
   // All records, also those discarded: what observers go by.

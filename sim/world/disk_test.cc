@@ -184,8 +184,9 @@ class LifeInFiles {
       record.payload = Payload(std::string(Draw(100), 'v'));
       disk_.Append({&record, 1});
     }
-    const absl::Status written =
-        disk_.Write({.snapshot_bytes = Draw(1000), .give_up = Draw(3) == 0});
+    const absl::Status written = disk_.Write({.reserve_bytes = 4000,
+                                              .floor_bytes = Draw(4000),
+                                              .give_up = Draw(3) == 0});
     if (absl::IsResourceExhausted(written)) {
       disk_.Refuse();
     } else {

@@ -11,6 +11,7 @@
 #include "core/node_set.h"
 #include "core/owed_tick.h"
 #include "core/replica.h"
+#include "core/space/reclaimer.h"
 #include "sim/adversary/signatures.h"
 #include "sim/plan/declaration.h"
 #include "sim/world/disk.h"
@@ -43,6 +44,8 @@ struct Host {
 
   Disk disk = {};
   bool disk_full = false;  // It takes nothing.
+  // Of a running replica whose disk keeps bytes, from its first write on.
+  std::unique_ptr<space::Reclaimer> reclaimer = nullptr;
   bool lost_disk = false;  // Once.
   bool write_queued = false;
   bool fsync_queued = false;

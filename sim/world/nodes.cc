@@ -168,6 +168,7 @@ void Nodes::Start(NodeId node) {
     return Report(node, absl::StrCat(Describe(node), " does not start: ",
                                      replica.status().message()));
   }
+  host.reclaimer.reset();
   host.replica = *std::move(replica);
   host.decider = dynamic_cast<const Decider*>(&host.replica->replicator());
   host.told_decisions = host.told_states = 0;
@@ -222,6 +223,7 @@ void Nodes::Apply(const Crash& crash) {
         observer->OnNodeState(run_.now(), node, state);
     }
   }
+  host.reclaimer.reset();
   host.replica.reset();
   host.held.Clear([this](const HeldMessage& held) {
     traffic_.messages().Drop(held.message);
@@ -341,6 +343,7 @@ void Nodes::Resume(Host& host, Store store) {
   absl::StatusOr<std::unique_ptr<Replica>> replica =
       Replica::Resume(host.replica->config(), std::move(store), state);
   DISTDB_CHECK(replica.ok(), "a replica goes on from its own state");
+  host.reclaimer.reset();
   host.replica = *std::move(replica);
 }
 

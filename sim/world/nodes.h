@@ -192,8 +192,7 @@ class Nodes {
   void ScheduleWrite(NodeId node);
   void WriteRecords(NodeId node);
   void RefuseRecords(NodeId node);
-  // Returns whether the node still runs.
-  bool ReportReserve(NodeId node, uint64_t bytes);
+  void PollReclaimer(NodeId node, bool is_refused);
   void ScheduleFsync(NodeId node);
   // Called before something happens to a disk.
   void LetDiskRest(Host& host);

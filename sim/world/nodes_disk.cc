@@ -4,11 +4,11 @@
 //
 // A crash may come between any two of these.
 
+#include <memory>
 #include <optional>
 
 #include "absl/status/status.h"
 #include "core/log/segmented_log.h"
-#include "core/modes.h"
 #include "core/replica.h"
 #include "sim/world/nodes.h"
 #include "sim/world/value_damage.h"
@@ -52,8 +52,12 @@ void Nodes::WriteRecords(NodeId node) {
   const absl::Status written = [&] {
     const ValueDamage::Scope damage(run_,
                                     *host.replica);  // Cleaning reads values.
-    return host.disk.Write({.snapshot_bytes = host.replica->SnapshotBytesMax(),
-                            .give_up = host.replica->IsMakingRoom()});
+    if (!host.disk.keeps_bytes()) return host.disk.Write();
+    if (host.reclaimer == nullptr) {
+      host.reclaimer = std::make_unique<space::Reclaimer>(host.replica.get(),
+                                                          host.disk.log());
+    }
+    return host.disk.Write(host.reclaimer->RoomForWrite(/*has_records=*/true));
   }();
   if (absl::IsResourceExhausted(written)) return RefuseRecords(node);
   if (!written.ok()) return ReportDisk(node, written.message());
@@ -68,43 +72,33 @@ void Nodes::RefuseRecords(NodeId node) {
   run_.Count(FaultName::kFullDisk);
   const Token first = host.disk.Refuse();
   host.held.Refuse(first);
-  const bool was_making_room = host.replica->IsMakingRoom();
   Step(node, PersistFailed{first, "the disk is full"});
-  // As in node/run/driver.cc.
-  if (run_.plan.disk.sheds_when_full && CanFreeSpace(run_.plan.config.mode) &&
-      !was_making_room && host.replica != nullptr &&
-      host.replica->IsMakingRoom())
-    Apply(FreeSpace{.node = node, .sheds = true});
+  PollReclaimer(node, /*is_refused=*/true);
 }
 
-bool Nodes::ReportReserve(NodeId node, uint64_t bytes) {
-  if (!TellTime(node)) return false;
-  StepNow(node, LoadFailed{.token = LoadFailed::kReserve, .room_bytes = bytes});
-  return TellTime(node);
+void Nodes::PollReclaimer(NodeId node, bool is_refused) {
+  Host& host = HostOf(node);
+  if (!run_.plan.disk.sheds_when_full || !CanFreeSpace(run_.plan.config.mode) ||
+      host.replica == nullptr)
+    return;
+  // A disk without bytes has no budget, and is either full or not.
+  if (!host.disk.keeps_bytes()) {
+    if (is_refused) Step(node, Reclaim{Reclaim::Need::kShort});
+    return;
+  }
+  if (host.reclaimer == nullptr) return;
+  host.disk.log()->WantMeasurement(host.reclaimer->budget().reserve_bytes());
+  if (const std::optional<Reclaim> reclaim =
+          host.reclaimer->Poll(run_.now(), is_refused))
+    Step(node, *reclaim);
 }
 
 void Nodes::Apply(const FreeSpace& request) {
   if (!TellTime(request.node)) return;
   run_.Count(FaultName::kFreeSpace);
-  if (request.sheds) {
-    const bool runs_out =
-        run_.plan.disk.sheds_when_full &&
-        (RowOf(run_.plan.config.mode).commands & kMayTransact) != 0;
-    if (runs_out && !ReportReserve(request.node, 0)) return;
-    StepNow(request.node,
-            LoadFailed{LoadFailed::kLastRoom, "the disk is nearly full"});
-    if (runs_out && !ReportReserve(request.node, UINT64_MAX)) return;
-  }
-  if ((RowOf(run_.plan.config.mode).commands & kMayTransact) == 0) {
-    if (request.sheds) return;
-    return StepNow(request.node,
-                   LoadFailed{Token(0), "a snapshot would free disk space"});
-  }
-  if (!TellTime(request.node)) return;
   StepNow(request.node,
-          request.sheds
-              ? LoadFailed{LoadFailed::kShortOfSpace, "the disk is nearly full"}
-              : LoadFailed{LoadFailed::kFreeSpace, "it would free disk space"});
+          Reclaim{request.sheds ? Reclaim::Need::kShort : Reclaim::Need::kNone,
+                  /*wants_snapshot=*/true});
 }
 
 void Nodes::ScheduleFsync(NodeId node) {
@@ -160,6 +154,7 @@ void Nodes::CompleteFsync(NodeId node) {
   if (!ReleaseHeld(node, host)) return;
   persisted_ = Persisted{durable};
   Step(node, persisted_);
+  PollReclaimer(node, /*is_refused=*/false);
   if (host.replica != nullptr) ScheduleFsync(node);
 }
 

@@ -169,37 +169,15 @@ std::string RevisionAt(const Endpoint& http) {
   return reply.substr(at, reply.find('"', at) - at);
 }
 
-TEST(FullDiskTest, ALeaderWhoseDataOutgrowsItsReserveKeepsItsLog) {
-  for (const int batches : {40, 60, 80}) {
-    TestCluster cluster(4, "segment_bytes: 65536 http_address: '127.0.0.1:0'",
-                        ORDERED);
-    const int full = cluster.AwaitLeader();
-    const int other = full == 1 ? 2 : 1;
-    const Endpoint http = HttpEndpoint(cluster.Told(other));
-    ASSERT_TRUE(
-        Eventually([&] { return Put(*cluster, other, "key", "a").ok(); }));
-    RevisionAt(http);
-    RespClient redis =
-        *RespClient::Connect(cluster->endpoint(other), kTestPatience);
-    WriteBatches(redis, "MSET", 0, 80);
-    WriteBatches(redis, "DEL", 0, 80);
-    MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(0);
-    WriteBatches(redis, "MSET", 0, batches);
-    ASSERT_TRUE(Eventually([&] {
-      return absl::StrContains(Status(*cluster, other),
-                               ", 1 with a full disk; ");
-    })) << batches
-        << cluster.Told(full);
-    WriteBatches(redis, "DEL", 1, batches);
-    HttpPoster(http, "/v3/kv/compaction",
-               absl::StrCat(R"({"revision":")", RevisionAt(http), "\"}"))
-        .Hear();
-    EXPECT_TRUE(Eventually([&] {
-      return Put(*cluster, full, "key", "b").ok();
-    })) << cluster.Told(full);
-    EXPECT_THAT(cluster.Told(full),
-                ::testing::Not(HasSubstr("deletes its log")));
-  }
+void Compact(const Endpoint& http) {
+  ASSERT_TRUE(Eventually([&] {
+    const std::string reply =
+        HttpPoster(http, "/v3/kv/compaction",
+                   absl::StrCat(R"({"revision":")", RevisionAt(http), "\"}"))
+            .Hear();
+    return absl::StrContains(reply, R"("header")") ||
+           absl::StrContains(reply, "has been compacted");
+  }));
 }
 
 TEST(FullDiskTest, ItMayLosePowerDuringEverySnapshotThatUsesTheReserve) {
@@ -216,31 +194,27 @@ TEST(FullDiskTest, ItMayLosePowerDuringEverySnapshotThatUsesTheReserve) {
       }
       return true;
     };
+    const auto is_freed = [&] { return cluster.LogBytes(1) < 2'000'000; };
     ASSERT_TRUE(Eventually([&] { return write("MSET", 80); }));
     MachineOf(cluster.ConfigFlag(1)).disk.LeaveFree(0);
-    for (int calls = 40; calls <= 130; calls += 10) {
-      CutPowerAtCall(cluster.ConfigFlag(1), calls, [&] { write("MSET", 40); });
+    for (int calls = 10; calls <= 130; calls += 10) {
+      CutPowerAtCall(cluster.ConfigFlag(1), calls, [&] {
+        Eventually([&] { return !cluster->Connect(1).ok() || is_freed(); });
+      });
       cluster.Kill(1);
       cluster->Start(1).IgnoreError();
     }
     ASSERT_TRUE(
         Eventually([&] { return Contents(*cluster, 1).size() == 4000; }));
-    ASSERT_TRUE(Eventually([&] { return write("DEL", 40); }))
-        << cluster.Told(1);
-    // The disk has no room for a log of all the data, so a snapshot may refuse some batch.
-    RespClient redis =
-        *RespClient::Connect(cluster->endpoint(1), kTestPatience);
-    for (int batch = 0; batch < 40; ++batch) {
-      ASSERT_TRUE(Eventually([&] {
-        return Succeeds(redis, BatchOf("MSET", batch));
-      })) << cluster.Told(1);
-    }
+    EXPECT_TRUE(Eventually(is_freed)) << cluster.Told(1);
+    EXPECT_TRUE(write("DEL", 40)) << cluster.Told(1);
   }
 }
 
 TEST(FullDiskTest, RestartsLendNoMoreOfTheReserveToWritesThatAddData) {
   for (const ReplicationMode mode : {RAFT, ORDERED, BRACHA}) {
-    TestCluster cluster(1, "segment_bytes: 65536", mode);
+    TestCluster cluster(1, "segment_bytes: 65536 snapshot_log_bytes: 131072",
+                        mode);
     int batches = 0;
     const auto add = [&] {
       RespClient redis =
@@ -266,40 +240,29 @@ TEST(FullDiskTest, RestartsLendNoMoreOfTheReserveToWritesThatAddData) {
   }
 }
 
-// A load balancer sends no write to a node that is not ready. Mode ordered refuses no write here.
-TEST(FullDiskTest, ANodeThatHasMadeRoomIsReadyWithoutAnotherWrite) {
+TEST(FullDiskTest, OverwritesOnASmallDiskWaitForSnapshotsAndNoneFails) {
   for (const auto& [mode, nodes] : {std::pair(RAFT, 1),
                                     {RAFT, 3},
+                                    {ORDERED, 4},
                                     {BRACHA, 1},
                                     {BRACHA, 4},
-                                    {BROADCAST, 1},
                                     {BROADCAST, 4}}) {
-    TestCluster cluster(nodes,
-                        "segment_bytes: 65536 snapshot_log_bytes: 16777216 "
-                        "http_address: '127.0.0.1:0'",
-                        mode);
+    TestCluster cluster(
+        nodes, "segment_bytes: 65536 snapshot_log_bytes: 4194304", mode);
     RespClient redis =
         *RespClient::Connect(cluster->endpoint(1), kTestPatience);
-    const auto write = [&] { return Succeeds(redis, BatchOf("MSET", 0)); };
-    for (int batch = 0; batch < 80; ++batch) ASSERT_TRUE(Eventually(write));
-    for (int id = 1; id <= nodes; ++id)
-      MachineOf(cluster.ConfigFlag(id)).disk.LeaveFree(0);
-    const auto is_refused = [&] {
-      return absl::StrContains(cluster.Told(1), "No space left");
+    const auto write = [&] {
+      return redis.Call(BatchOf("MSET", 0), kTestPatience)->text;
     };
-    for (int batch = 0; batch < 200 && !is_refused(); ++batch) write();
-    ASSERT_TRUE(is_refused()) << mode << " of " << nodes;
-    for (int id = 1; id <= nodes; ++id) {
-      const Endpoint http = HttpEndpoint(cluster.Told(id));
-      EXPECT_TRUE(Eventually([&] {
-        return absl::StartsWith(HttpGet(http, "/readyz"), "HTTP/1.1 200 ");
-      })) << mode
-          << " of " << nodes << cluster.Told(id);
-    }
+    ASSERT_TRUE(Eventually([&] { return write() == "OK"; }));
+    for (int id = 1; id <= nodes; ++id)
+      MachineOf(cluster.ConfigFlag(id)).disk.LeaveFree(6 << 20);
+    for (int batch = 0; batch < 300; ++batch)
+      ASSERT_EQ(write(), "OK") << mode << " of " << nodes << cluster.Told(1);
   }
 }
 
-enum class Stall { kFull, kOnReserve, kHangs };
+enum class Stall { kFull, kHangs };
 using StalledDiskTest =
     ::testing::TestWithParam<std::tuple<ReplicationMode, Stall>>;
 
@@ -331,23 +294,14 @@ TEST_P(StalledDiskTest, TheScarceMemoryOfItsNodeCompactsNoHistory) {
   WriteBatches(redis, "DEL", 0, 80);
 
   host::Machine& machine = MachineOf(cluster.ConfigFlag(stalled));
-  if (stall == Stall::kOnReserve) {
-    machine.disk.LeaveFree(0);
-    ASSERT_TRUE(Eventually([&] {
-      return absl::StrContains(
-          Put(*cluster, stalled, "key", std::string(50'000, 'v')).message(),
-          "or when keys are deleted");
-    })) << cluster.Told(stalled);
-  } else {
-    if (stall == Stall::kFull) cluster.FillDisk(stalled);
-    if (stall == Stall::kHangs) machine.disk.faults().hangs_until = kNever;
-    ASSERT_TRUE(Eventually([&] {
-      return put() && absl::StrContains(Status(*cluster, server),
-                                        stall == Stall::kHangs
-                                            ? "with an unresponsive disk"
-                                            : "with a full disk");
-    }));
-  }
+  if (stall == Stall::kFull) cluster.FillDisk(stalled);
+  if (stall == Stall::kHangs) machine.disk.faults().hangs_until = kNever;
+  ASSERT_TRUE(Eventually([&] {
+    return put() && absl::StrContains(Status(*cluster, server),
+                                      stall == Stall::kHangs
+                                          ? "with an unresponsive disk"
+                                          : "with a full disk");
+  }));
   machine.heap_bytes += kMemoryMax;
   ASSERT_TRUE(Eventually([&] {
     return absl::StrContains(cluster.Told(stalled), "of its memory_max in use");
@@ -368,16 +322,15 @@ TEST_P(StalledDiskTest, TheScarceMemoryOfItsNodeCompactsNoHistory) {
 INSTANTIATE_TEST_SUITE_P(Modes, StalledDiskTest,
                          ::testing::Combine(::testing::Values(RAFT, ORDERED),
                                             ::testing::Values(Stall::kFull,
-                                                              Stall::kOnReserve,
                                                               Stall::kHangs)));
 
 // The flag says whether the store keeps an MVCC history.
 using TinyKeysTest = ::testing::TestWithParam<std::pair<ReplicationMode, bool>>;
 
-// Their snapshot is larger than the log that it replaces, and with a history deletes enlarge it.
+// Their snapshot is larger than the log that it replaces.
 TEST_P(TinyKeysTest, DeletesFreeTheDiskWheneverItWasFilled) {
   const auto [mode, has_history] = GetParam();
-  for (int filled_at = 50; filled_at <= 290; filled_at += 30) {
+  for (int filled_at = 50; filled_at <= 290; filled_at += 80) {
     TestCluster cluster(1,
                         "segment_bytes: 65536 snapshot_log_bytes: 262144 "
                         "http_address: '127.0.0.1:0'",
@@ -393,13 +346,14 @@ TEST_P(TinyKeysTest, DeletesFreeTheDiskWheneverItWasFilled) {
       if (batches == 0 && has_history)
         RevisionAt(HttpEndpoint(cluster.Told(1)));
     }
-    MachineOf(cluster.ConfigFlag(1)).disk.LeaveFree(0);
+    MachineOf(cluster.ConfigFlag(1)).disk.LeaveFree(1 << 20);
     while (write("MSET", batches++)) {
     }
     for (int batch = 0; batch < batches; ++batch) {
       ASSERT_TRUE(Eventually([&] { return write("DEL", batch); }))
           << batch << " of " << filled_at << cluster.Told(1);
     }
+    if (has_history) Compact(HttpEndpoint(cluster.Told(1)));
     for (int batch = 0; batch < 10; ++batch) {
       ASSERT_TRUE(Eventually([&] { return write("MSET", batch); }))
           << filled_at << cluster.Told(1);
@@ -413,36 +367,33 @@ INSTANTIATE_TEST_SUITE_P(
                       std::pair(RAFT, false), std::pair(RAFT, true),
                       std::pair(ORDERED, false), std::pair(ORDERED, true)));
 
-// All disks are full. If there are several nodes, one is down.
-class DeadlockTest
+// Clients fill all disks. If there are several nodes, one is down.
+class AllDisksFullTest
     : public ::testing::TestWithParam<std::pair<ReplicationMode, int>> {
  protected:
-  static constexpr int kKeys = 6'000;
-
-  void StartAndWriteKeys(const std::string& settings) {
+  void StartAndFill(uint64_t free_bytes = 16 << 20) {
     const auto [mode, nodes] = GetParam();
     cluster_.reset();
     cluster_ = std::make_unique<TestCluster>(
-        nodes, "segment_bytes: 65536 http_address: '127.0.0.1:0' " + settings,
+        nodes,
+        "segment_bytes: 65536 snapshot_log_bytes: 262144 "
+        "http_address: '127.0.0.1:0'",
         mode);
     ASSERT_TRUE(Eventually([&] { return TryToWrite("MSET", 0, 1); }));
+    RevisionAt(http());
     if (nodes > 1) cluster().Kill(nodes);
-    ASSERT_TRUE(Write("MSET", kKeys, /*batch_keys=*/100));
+    ASSERT_TRUE(Eventually([&] { return TryToWrite("MSET", 0, 1); }));
+    LeaveFree(free_bytes);
+    for (keys_ = 0; TryToWrite("MSET", keys_, keys_ + 100);) keys_ += 100;
+    ASSERT_THAT(error_, HasSubstr("is nearly full"));
+    ASSERT_GT(keys_, 500);
   }
-  host::Disk& DiskOf(int id) {
-    return MachineOf(cluster().ConfigFlag(id)).disk;
-  }
-  void FillDisks() {
-    for (int id = 1; id <= GetParam().second; ++id) DiskOf(id).LeaveFree(0);
-  }
-  // Another program takes all that the node frees of it, except for so much.
-  void ShrinkReserve(int id, uint64_t bytes) {
-    DiskOf(id).faults().capacity =
-        DiskOf(id).UsedBytes() - cluster().ReserveBytes(id) + bytes;
+  void LeaveFree(uint64_t bytes) {
+    for (int id = 1; id <= GetParam().second; ++id)
+      MachineOf(cluster().ConfigFlag(id)).disk.LeaveFree(bytes);
   }
   // The keys are long, so deleting them takes as much log as writing them.
-  bool TryToWrite(const std::string& command, int first, int end,
-                  Duration patience = kTestPatience) {
+  bool TryToWrite(const std::string& command, int first, int end) {
     std::vector<std::string> words{command};
     for (int key = first; key < end; ++key) {
       words.push_back(absl::StrCat(key, std::string(300, 'k')));
@@ -450,267 +401,123 @@ class DeadlockTest
     }
     auto redis = RespClient::Connect(cluster()->endpoint(1), kTestPatience);
     if (!redis.ok()) return false;
-    const auto reply = redis->Call(words, patience);
+    const auto reply = redis->Call(words, kTestPatience);
     if (reply.ok()) error_ = reply->text;
     return reply.ok() && reply->type != RespType::kError;
   }
-  const std::string& error() const { return error_; }
-  ::testing::AssertionResult Write(const std::string& command, int keys,
-                                   int batch_keys) {
-    for (int key = 0; key < keys; key += batch_keys) {
-      if (!Eventually(
-              [&] { return TryToWrite(command, key, key + batch_keys); }))
-        return ::testing::AssertionFailure() << key << cluster().Told(1);
+  void ExpectRoomAfterACompaction() {
+    Compact(http());
+    for (int key = 0; key < keys_ / 4; key += 100) {
+      ASSERT_TRUE(Eventually([&] {
+        return TryToWrite("MSET", key, key + 100);
+      })) << error_
+          << cluster().Told(1);
     }
-    return ::testing::AssertionSuccess();
+    EXPECT_THAT(cluster().Told(1), ::testing::Not(HasSubstr("No space left")));
   }
+  Endpoint http() { return HttpEndpoint(cluster().Told(1)); }
   TestCluster& cluster() { return *cluster_; }
+
+  int keys_ = 0;
+  std::string error_;
 
  private:
   std::unique_ptr<TestCluster> cluster_;
-  std::string error_;
 };
 
-// They copy their keys into the history, so no snapshot fits before the compaction.
-TEST_P(DeadlockTest, LargeDeletesAndTheirCompactionGetThrough) {
-  for (const int requests : {1, 2, 3, 6}) {
-    ASSERT_NO_FATAL_FAILURE(StartAndWriteKeys("snapshot_log_bytes: 262144"));
-    RevisionAt(HttpEndpoint(cluster().Told(1)));
-    FillDisks();
-    ASSERT_TRUE(Write("DEL", kKeys, kKeys / requests)) << requests;
-    ASSERT_TRUE(Write("MSET", kKeys / 3, 100)) << requests;
-    EXPECT_THAT(cluster().Told(1), ::testing::Not(HasSubstr("restarts")));
+TEST_P(AllDisksFullTest, NoDeleteFailsAndTheCompactionFreesSpace) {
+  for (const int batch : {100, 1'000}) {
+    ASSERT_NO_FATAL_FAILURE(StartAndFill());
+    for (int key = 0; key < keys_; key += batch)
+      ASSERT_TRUE(TryToWrite("DEL", key, key + batch)) << error_;
+    ExpectRoomAfterACompaction();
   }
 }
 
-TEST_P(DeadlockTest, ADeleteThatExceedsTheReserveIsRefusedAndSmallerOnesWork) {
-  ASSERT_NO_FATAL_FAILURE(StartAndWriteKeys("snapshot_log_bytes: 16777216"));
-  for (int id = 1; id <= GetParam().second; ++id) ShrinkReserve(id, 1'500'000);
-  ASSERT_TRUE(Eventually([&] { return !TryToWrite("MSET", 0, 100); }));
-  ASSERT_TRUE(Eventually([&] { return TryToWrite("DEL", 0, 100); }));
+TEST_P(AllDisksFullTest, ARangeDeleteDoesNotEnlargeTheNextSnapshot) {
+  ASSERT_NO_FATAL_FAILURE(StartAndFill());
+  const uint64_t reserve = cluster().ReserveBytes(1);
+  ASSERT_THAT(HttpPoster(http(), "/v3/kv/deleterange",
+                         R"({"key":"AA==","range_end":"AA=="})")
+                  .Hear(),
+              HasSubstr("deleted"));
+  ASSERT_TRUE(TryToWrite("DEL", 0, 1));
+  EXPECT_LE(cluster().ReserveBytes(1), reserve + reserve / 32);
+  ExpectRoomAfterACompaction();
+}
+
+TEST_P(AllDisksFullTest, ADeleteThatWouldBlockTheLogIsRefusedUntilThereIsRoom) {
+  ASSERT_NO_FATAL_FAILURE(StartAndFill(/*free_bytes=*/3 << 20));
+  constexpr int kKeys = 6'000;
   EXPECT_FALSE(TryToWrite("DEL", 0, kKeys));
-  EXPECT_THAT(error(), HasSubstr("send fewer keys at once"));
-  ASSERT_TRUE(Write("DEL", kKeys / 2, 100));
-  ASSERT_TRUE(Eventually([&] { return TryToWrite("FLUSHALL", 0, 0); }));
-  EXPECT_TRUE(Write("MSET", kKeys / 10, 100));
+  EXPECT_THAT(error_, HasSubstr("send fewer keys at once"));
+  EXPECT_TRUE(TryToWrite("DEL", 0, 100));
+  LeaveFree(1 << 30);
+  EXPECT_TRUE(Eventually([&] { return TryToWrite("DEL", 0, kKeys); }));
 }
 
-TEST_P(DeadlockTest, NoDeleteIsTooLargeOnceSpaceIsFreed) {
-  ASSERT_NO_FATAL_FAILURE(StartAndWriteKeys("snapshot_log_bytes: 16777216"));
-  for (int id = 1; id <= GetParam().second; ++id) ShrinkReserve(id, 1'500'000);
-  ASSERT_TRUE(Eventually([&] { return !TryToWrite("MSET", 0, 100); }));
-  ASSERT_TRUE(Eventually([&] { return TryToWrite("DEL", 0, 100); }));
-  ASSERT_FALSE(TryToWrite("DEL", 0, kKeys));
-  for (int id = 1; id <= GetParam().second; ++id) DiskOf(id).LeaveFree(1 << 30);
-  // A snapshot may still come first.
-  EXPECT_TRUE(Eventually([&] {
-    const bool is_done = TryToWrite("DEL", 0, kKeys);
-    EXPECT_THAT(error(), ::testing::Not(HasSubstr("fewer keys")));
-    return is_done;
-  }));
-}
-
-TEST_P(DeadlockTest, ASnapshotThatRunsOutOfRoomGivesWayToDeletes) {
-  ASSERT_NO_FATAL_FAILURE(StartAndWriteKeys("snapshot_log_bytes: 16777216"));
-  ASSERT_TRUE(Write("MSET", kKeys, 100));
-  FillDisks();
-  while (TryToWrite("MSET", 0, 100, 50 * kMillisecond)) continue;
-  const uint64_t before = cluster().LogBytes(1);
-  ASSERT_TRUE(
-      Eventually([&] { return cluster().LogBytes(1) > before + 1'400'000; }));
-  ShrinkReserve(1, 100'000);
-  ASSERT_TRUE(Eventually([&] {
-    return absl::StrContains(cluster().Told(1), "restarts from its log");
-  })) << cluster().Told(1);
-  ASSERT_TRUE(Eventually([&] { return TryToWrite("FLUSHALL", 0, 0); }));
-  EXPECT_TRUE(Write("MSET", kKeys / 10, 100));
-}
-
-INSTANTIATE_TEST_SUITE_P(Modes, DeadlockTest,
+INSTANTIATE_TEST_SUITE_P(Modes, AllDisksFullTest,
                          ::testing::Values(std::pair(RAFT, 1),
                                            std::pair(RAFT, 3),
                                            std::pair(ORDERED, 1),
                                            std::pair(ORDERED, 4)));
 
-// One voter dies, so no other node can commit the deletes. The flag says whether the full node
-// is an endpoint, or else a voter.
-using NeededFullNodeTest = ::testing::TestWithParam<bool>;
-
-TEST_P(NeededFullNodeTest, DeletesGetThroughAlthoughItsPeersAreAhead) {
-  const bool is_endpoint = GetParam();
-  for (const int batches : {60, 90, 120}) {
-    TestCluster cluster(4, "segment_bytes: 65536 http_address: '127.0.0.1:0'",
-                        ORDERED, /*endpoints=*/is_endpoint ? 1 : 0);
-    const int server = is_endpoint ? 5 : 1;
-    const int full = is_endpoint ? 5 : 3;
-    const Endpoint http = HttpEndpoint(cluster.Told(server));
-    const auto write = [&](const std::string& command, int batch) {
-      std::vector<std::string> words = BatchOf(command, batch, 1);
-      for (size_t key = 1; key < words.size(); key += command == "DEL" ? 1 : 2)
-        words[key].append(300, 'k');
-      return Eventually([&] {
-        auto redis =
-            RespClient::Connect(cluster->endpoint(server), kTestPatience);
-        return redis.ok() && Succeeds(*redis, words);
-      });
-    };
-    ASSERT_TRUE(write("MSET", 0));
-    RevisionAt(http);
-    for (int batch = 1; batch < batches; ++batch)
-      ASSERT_TRUE(write("MSET", batch));
-    MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(0);
-    for (int batch = 0; batch < batches; ++batch) {
-      ASSERT_TRUE(write("DEL", batch)) << batches << cluster.Told(full);
-      if (batch == batches / 2) cluster.Kill(4);
-    }
+TEST(FullDiskTest, AFullFollowerKeepsItsLogAndSaysHowMuchSpaceItNeeds) {
+  for (const ReplicationMode mode : {RAFT, ORDERED}) {
+    TestCluster cluster(4, "segment_bytes: 65536 snapshot_log_bytes: 131072",
+                        mode);
+    const int full = cluster.AwaitLeader() == 4 ? 3 : 4;
+    ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "a").ok(); }));
+    RespClient redis =
+        *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+    WriteBatches(redis, "MSET", 0, 100);
+    host::Disk& disk = MachineOf(cluster.ConfigFlag(full)).disk;
+    disk.LeaveFree(0);
+    WriteBatches(redis, "MSET", 100, 400);
     ASSERT_TRUE(Eventually([&] {
-      return absl::StrContains(
-          HttpPoster(http, "/v3/kv/compaction",
-                     absl::StrCat(R"({"revision":")", RevisionAt(http), "\"}"))
-              .Hear(),
-          R"("header")");
-    })) << cluster.Told(full);
-    for (int batch = 0; batch < batches / 3; ++batch)
-      ASSERT_TRUE(write("MSET", batch)) << batches << cluster.Told(full);
+      return absl::StrContains(Status(*cluster, 1), ", 1 with a full disk; ");
+    }));
     EXPECT_THAT(cluster.Told(full),
-                ::testing::Not(HasSubstr("deletes its log")));
-  }
-}
-
-// It gets an overdraft while it is needed, and then others write far more than its reserve.
-TEST_P(NeededFullNodeTest, ItCatchesUpAfterLaterWritesAndDeletesElsewhere) {
-  const bool is_endpoint = GetParam();
-  TestCluster cluster(4, "segment_bytes: 65536", ORDERED,
-                      /*endpoints=*/is_endpoint ? 2 : 0);
-  const int server = is_endpoint ? 6 : 1;
-  const int full = is_endpoint ? 5 : 3;
-  const auto write = [&](int id, const std::string& command, int batch) {
-    return Eventually([&] {
-      auto redis = RespClient::Connect(cluster->endpoint(id), kTestPatience);
-      return redis.ok() && Succeeds(*redis, BatchOf(command, batch));
-    });
-  };
-  const auto has_told = [&](absl::string_view text) {
-    return absl::StrContains(cluster.Told(full), text);
-  };
-  int batches = 0;
-  while (batches < 100) ASSERT_TRUE(write(server, "MSET", batches++));
-  MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(0);
-  while (batches < 200) ASSERT_TRUE(write(server, "MSET", batches++));
-  ASSERT_TRUE(Eventually([&] { return has_told("is nearly full"); }));
-  const uint64_t reserve = cluster.ReserveBytes(full);
-  cluster.Kill(4);
-  ASSERT_TRUE(Eventually(
-      [&] { return cluster.ReserveBytes(full) + 200'000 < reserve; }));
-  if (!is_endpoint) {
-    cluster.Start(4);
-    ASSERT_TRUE(write(4, "DEL", 0));
-  }
-  while (batches < 400) ASSERT_TRUE(write(server, "MSET", batches++));
-  while (batches > 5) ASSERT_TRUE(write(server, "DEL", --batches));
-  if (is_endpoint) {
-    ASSERT_TRUE(Eventually([&] { return has_told("deletes its log"); }));
-    // A simulated process ends where a real one executes itself again.
-    ASSERT_TRUE(Eventually([&] { return cluster.LogBytes(full) == 0; }));
-    cluster->Kill(full).IgnoreError();
-    cluster.Start(full);
-  }
-  EXPECT_TRUE(write(full, "MSET", 0)) << cluster.Told(full);
-  EXPECT_TRUE(is_endpoint || !has_told("deletes its log"));
-}
-
-INSTANTIATE_TEST_SUITE_P(Roles, NeededFullNodeTest, ::testing::Bool());
-
-struct FullFollower {
-  ReplicationMode mode = RAFT;
-  bool has_dead_node = false;
-};
-
-class FullFollowerTest : public ::testing::TestWithParam<FullFollower> {};
-
-TEST_P(FullFollowerTest, WithOnlyShortValuesItCatchesUpAndKeepsItsLog) {
-  TestCluster cluster(4, "segment_bytes: 65536 snapshot_log_bytes: 131072",
-                      GetParam().mode);
-  ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "a").ok(); }));
-  const int full = cluster.Counter(1, "leader") == 4 ? 3 : 4;
-  RespClient redis = *RespClient::Connect(cluster->endpoint(1), kTestPatience);
-  WriteBatches(redis, "MSET", 0, 100);
-  MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(0);
-  WriteBatches(redis, "MSET", 100, 200);
-  ASSERT_TRUE(Eventually([&] {
-    return absl::StrContains(Status(*cluster, 1), ", 1 with a full disk; ");
-  }));
-  WriteBatches(redis, "DEL", 50, 200);
-  if (GetParam().has_dead_node)
-    cluster.Kill(cluster.Counter(1, "leader") == 2 ? 1 : 2);
-  EXPECT_TRUE(Eventually([&] { return Put(*cluster, full, "key", "b").ok(); }))
-      << cluster.Told(full);
-  EXPECT_EQ(Contents(*cluster, full).size(), 5'001u);
-  EXPECT_THAT(cluster.Told(full), ::testing::Not(HasSubstr("deletes its log")));
-}
-
-enum class Gap { kEntries, kNewLeader, kCompacted };
-// The number is the free bytes of its disk.
-using ReturningFollowerTest =
-    ::testing::TestWithParam<std::tuple<ReplicationMode, int, Gap>>;
-
-TEST_P(ReturningFollowerTest, ItHasMissedMoreThanItsDiskHoldsAndKeepsItsLog) {
-  const auto& [mode, free_bytes, gap] = GetParam();
-  TestCluster cluster(
-      4,
-      absl::StrCat(
-          "segment_bytes: 65536 snapshot_log_bytes: 131072",
-          gap == Gap::kCompacted ? " retained_bytes_max: 16777216" : ""),
-      mode);
-  const int leader = cluster.AwaitLeader();
-  const int full = leader == 4 ? 3 : 4;
-  const int server = leader == 1 ? 2 : 1;
-  const int keys = gap == Gap::kCompacted ? 460 : 260;
-  const auto put = [&](int id, int key) {
-    return Eventually([&] {
-      return Put(*cluster, id, absl::StrCat(key),
-                 absl::StrCat(key, std::string(50'000, 'v')))
-          .ok();
-    });
-  };
-  // A new leader's log makes the node reopen its own, which must work more than once.
-  for (int round = 0; round < (gap == Gap::kNewLeader ? 2 : 1); ++round) {
-    MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(1 << 30);
-    for (int key = 0; key < 60; ++key) ASSERT_TRUE(put(full, key));
+                ::testing::ContainsRegex("needs at least [0-9]+ MiB more"));
+    WriteBatches(redis, "DEL", 50, 400);
     cluster.Kill(full);
-    MachineOf(cluster.ConfigFlag(full)).disk.LeaveFree(free_bytes);
-    for (int key = 60; key < keys; ++key) ASSERT_TRUE(put(server, key));
-    if (gap == Gap::kNewLeader) {
-      const auto last_leader =
-          static_cast<int>(cluster.Counter(server, "leader"));
-      cluster.Kill(last_leader);
-      cluster.Start(last_leader);
-      ASSERT_TRUE(put(server, 0));
-    }
-    EXPECT_FALSE(cluster->Start(full).ok()) << "it cannot catch up yet";
-    ASSERT_TRUE(Eventually([&] {
-      return absl::StrContains(Status(*cluster, server),
-                               ", 1 with a full disk; ");
+    cluster->Start(full).IgnoreError();
+    EXPECT_GT(cluster.LogBytes(full), 3'000'000u);
+    disk.LeaveFree(1 << 30);
+    EXPECT_TRUE(Eventually([&] {
+      return Put(*cluster, full, "key", "b").ok();
     })) << cluster.Told(full);
-    std::vector<std::string> words{"DEL"};
-    for (int key = 5; key < keys; ++key) words.push_back(absl::StrCat(key));
-    ASSERT_TRUE(RespClient::Connect(cluster->endpoint(server), kTestPatience)
-                    ->Call(words, kTestPatience)
-                    .ok());
-    ASSERT_TRUE(put(full, 0)) << cluster.Told(full);
-    EXPECT_TRUE(
-        Eventually([&] { return cluster->Connect(full)->List("", {}).ok(); }));
-    EXPECT_EQ(Contents(*cluster, full), Contents(*cluster, server));
+    EXPECT_EQ(Contents(*cluster, full).size(), 5'001u);
   }
-  EXPECT_THAT(cluster.Told(full), ::testing::Not(HasSubstr("deletes its log")));
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    Gaps, ReturningFollowerTest,
-    ::testing::Combine(::testing::Values(RAFT, ORDERED),
-                       ::testing::Values(0, 1'000'000),
-                       ::testing::Values(Gap::kEntries, Gap::kNewLeader,
-                                         Gap::kCompacted)));
+// Its disk has no room for three snapshots, so the peers' one must go into the reserve.
+TEST(FullDiskTest, AVoterThatMissedTheDeletesInstallsItsPeersSnapshot) {
+  for (const ReplicationMode mode : {RAFT, ORDERED}) {
+    TestCluster cluster(4, "segment_bytes: 65536 snapshot_log_bytes: 131072",
+                        mode);
+    const int away = cluster.AwaitLeader() == 4 ? 3 : 4;
+    ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "a").ok(); }));
+    for (int id = 1; id <= 4; ++id)
+      MachineOf(cluster.ConfigFlag(id)).disk.LeaveFree(16 << 20);
+    RespClient redis =
+        *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+    int batches = 0;
+    while (Succeeds(redis, BatchOf("MSET", batches))) ++batches;
+    cluster.Kill(away);
+    WriteBatches(redis, "DEL", 0, batches / 5);
+    for (int round = 0; round < 200; ++round)
+      ASSERT_TRUE(Eventually(
+          [&] { return Succeeds(redis, BatchOf("MSET", batches - 1)); }));
+    ASSERT_LT(cluster.LogBytes(1), cluster.LogBytes(away) + 200 * 30'000)
+        << "it has shed the entries";
+    cluster->Start(away).IgnoreError();
+    EXPECT_TRUE(Eventually([&] {
+      return Put(*cluster, away, "key", "b").ok();
+    })) << cluster.Told(away);
+    EXPECT_EQ(Contents(*cluster, away), Contents(*cluster, 1));
+  }
+}
 
 TEST(FullDiskTest, WhatIsKeptForADeadNodeGivesWayToDeletes) {
   for (const auto& [mode, nodes] :
@@ -744,11 +551,6 @@ TEST(FullDiskTest, WhatIsKeptForADeadNodeGivesWayToDeletes) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    Modes, FullFollowerTest,
-    ::testing::Values(FullFollower{RAFT}, FullFollower{ORDERED},
-                      FullFollower{RAFT, /*has_dead_node=*/true}));
-
 TEST(LogBoundTest, WritingFiftySegmentsLeavesAFew) {
   constexpr uint64_t kSegmentBytes = 65536;
   // A snapshot, the log since, and those of the next ones under way, each
@@ -775,8 +577,8 @@ TEST(LogBoundTest, WritingFiftySegmentsLeavesAFew) {
   }
   EXPECT_LE(largest, kLogBytesMax);
   EXPECT_GT(largest, kSegmentBytes) << "it has been looked at";
-  // The last snapshot, the log since, and three segments.
-  EXPECT_LE(reserve, 7 * kSegmentBytes);
+  // A snapshot with the writes in flight, its growth, and seven segments.
+  EXPECT_LE(reserve, 10 * kSegmentBytes);
   EXPECT_GT(reserve, kSegmentBytes) << "there is one";
   cluster.EndAll(SIGKILL);
   cluster.StartAll();

@@ -281,35 +281,6 @@ TEST_F(ThreeMembersTest, TheFirstListHasAKeyThatWasChangedByAReload) {
       ReloadSays(2, "the membership configuration in the log records them"));
 }
 
-TEST_F(ThreeMembersTest, ANodeThatReopensItsLogKeepsTheReloadedKeys) {
-  const std::string config = Path("node-3.textproto");
-  WriteFile(config, ReadFile(config) + "segment_bytes: 65536\n");
-  StartWithoutLog(3);
-  ASSERT_TRUE(AwaitAll(3));
-  const auto call = [&](int id, const std::vector<std::string>& words) {
-    return Eventually([&] {
-      const auto reply = RespClient::Connect(EndpointOf(id), kTestPatience)
-                             ->Call(words, kTestPatience);
-      return reply.ok() && reply->text == "OK";
-    });
-  };
-  const std::string large(500'000, 'v');
-  ASSERT_TRUE(call(3, {"SET", "a", large}));
-  ChangeKeyInFiles(2, /*nodes=*/3);
-  for (const int id : {1, 2, 3})
-    ASSERT_TRUE(ReloadSays(id, "reloaded the keys"));
-  auto& capacity = MachineOf("--config=" + config).disk.faults().capacity;
-  capacity = 0;
-  ASSERT_TRUE(call(1, {"SET", "b", large}));
-  ASSERT_TRUE(call(1, {"MSET", "a", "", "b", ""}));
-  ASSERT_TRUE(Eventually([&] {
-    return absl::StrContains(nodes_[3]->Err(), "restarts from its log");
-  })) << nodes_[3]->Err();
-  capacity.reset();
-  Kill(1);
-  EXPECT_TRUE(call(2, {"SET", "c", "1"})) << nodes_[3]->Err();
-}
-
 TEST_F(MembersTest, ANodeThatHasGoneIsAskedNoMore) {
   BringIn(2, {"add"});
   ASSERT_EQ(Run({"members", "remove", "1", Dir()}).exit.code, 0);

@@ -127,6 +127,26 @@ TEST(SlowDiskTest, ANodeThatIsToldToEndDoesNotWaitForItsDisk) {
   EXPECT_TRUE(Eventually([&] { return !cluster->IsRunning(1); }));
 }
 
+TEST(SlowDiskTest, ANodeOnAFrozenFileSystemAnswersHealthChecksAndStaleReads) {
+  for (const ReplicationMode mode : {RAFT, ORDERED, BRACHA}) {
+    TestCluster cluster(4, kHttp, mode);
+    ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1).ok(); }));
+    Hang hang(DiskOf(cluster, 1).writes_hang_until);
+    // It would save that node's new address and URL, and the entries.
+    cluster.Kill(4);
+    cluster.Start(4);
+    ASSERT_TRUE(Eventually([&] { return Put(*cluster, 2).ok(); }));
+    ASSERT_TRUE(Eventually([&] {
+      return absl::StrContains(cluster.Told(1), "has not responded");
+    }));
+    EXPECT_THAT(HttpGet(HttpEndpoint(cluster.Told(1)), "/livez"),
+                StartsWith("HTTP/1.1 200 "));
+    EXPECT_TRUE(cluster->Connect(1)->Get("name", {.stale = true}).ok());
+    hang.End();
+    EXPECT_TRUE(Eventually([&] { return Put(*cluster, 1).ok(); }));
+  }
+}
+
 TEST(SlowDiskTest, ANodeThatReadsItsLogForLongIsSeenToLive) {
   TestCluster cluster(1, kHttp, RAFT);
   ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1).ok(); }));
