@@ -11,6 +11,7 @@
 #include "core/event.h"
 #include "core/out_of_memory.h"
 #include "core/service/command_bytes.h"
+#include "core/space/growth.h"
 #include "core/types.h"
 #include "node/status/hazards.h"
 
@@ -93,6 +94,8 @@ absl::StatusOr<uint64_t> MemoryCare::Admit(const Command& command,
   const size_t kept = gate_.BytesKept(command);
   const uint64_t cost = space::Budget::CostOf(BytesWritten(command), kept);
   if (kept == 0) {
+    if (!space::AdmitsGrowth(budget, command, replica))
+      return OutOfDiskAt(replica.config().self);
     if (budget.AdmitsDeleting(cost)) return cost;
     return absl::UnavailableError(
         budget.AdmitsDeleting(1)

@@ -519,6 +519,38 @@ TEST(FullDiskTest, AVoterThatMissedTheDeletesInstallsItsPeersSnapshot) {
   }
 }
 
+TEST(FullDiskTest, LeasesAndTombstonesLeaveTheRoomForDeletes) {
+  for (const auto& [mode, nodes] : {std::pair(RAFT, 1), {BRACHA, 4}}) {
+    TestCluster cluster(nodes,
+                        "segment_bytes: 65536 snapshot_log_bytes: 65536 "
+                        "http_address: '127.0.0.1:0'",
+                        mode);
+    if (nodes > 1) cluster.Kill(nodes);
+    ASSERT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "a").ok(); }));
+    for (int id = 1; id <= std::min(nodes, 3); ++id)
+      MachineOf(cluster.ConfigFlag(id)).disk.LeaveFree(2 << 20);
+    RespClient redis =
+        *RespClient::Connect(cluster->endpoint(1), kTestPatience);
+    int batches = 0;
+    while (Succeeds(redis, BatchOf("MSET", batches))) ++batches;
+    const Endpoint http = HttpEndpoint(cluster.Told(1));
+    std::string reply;
+    for (int i = 1'000; !absl::StrContains(reply, "space exceeded") &&
+                        !absl::StrContains(reply, "nearly full");
+         ++i) {
+      ASSERT_LT(i, 5'000) << reply;
+      reply =
+          mode == RAFT
+              ? HttpPoster(http, "/v3/lease/grant", R"({"TTL":86400})").Hear()
+              : redis.Call(BatchOf("DEL", i), kTestPatience)->text;
+    }
+    for (int batch = 0; batch < batches; ++batch)
+      ASSERT_TRUE(Succeeds(redis, BatchOf("DEL", batch))) << cluster.Told(1);
+    if (mode == RAFT) Compact(http);
+    EXPECT_TRUE(Eventually([&] { return Put(*cluster, 1, "key", "b").ok(); }));
+  }
+}
+
 TEST(FullDiskTest, WhatIsKeptForADeadNodeGivesWayToDeletes) {
   for (const auto& [mode, nodes] :
        {std::pair(BRACHA, 4), {BRACHA, 7}, {BROADCAST, 4}}) {
