@@ -240,7 +240,8 @@ class PosixDirectory : public Directory {
 
   uint64_t FreeBytes() const override {
     struct statvfs disk {};
-    if (statvfs(path_.c_str(), &disk) != 0) return UINT64_MAX;
+    if (statvfs(path_.c_str(), &disk) != 0 || disk.f_blocks == 0)
+      return UINT64_MAX;
     return uint64_t{disk.f_bavail} * disk.f_frsize;
   }
 
