@@ -208,6 +208,18 @@ TEST_F(AdmissionTest, ABurstAtAnIdleDistantClusterWaitsForNoRound) {
   }
 }
 
+TEST_F(AdmissionTest, ABurstAtAllIdleNearNodesTogetherFillsOneTarget) {
+  time_per_byte_ = 2'000;  // The slowest cluster that the window assumes.
+  for (const size_t bytes : {100, 1'000, 4'000}) {
+    OfferAtEachNode(0);
+    for (Client& client : clients_) client.bytes = bytes;
+    Run(10 * kSecond);
+    for (size_t i = 0; i < 200'000 / bytes; ++i) Send(i % kNodes);
+    Run(kMillisecond);
+    EXPECT_LT(longest_in_flight_, kTarget * 5 / 4) << bytes;
+  }
+}
+
 TEST_F(AdmissionTest, ABaselineNearTheTimeoutLeavesTimeForTheBytes) {
   time_per_byte_ = 100;
   clients_ = {{.per_second = 20}};
