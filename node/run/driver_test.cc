@@ -444,9 +444,7 @@ void DriverTest::WriteForLong() {
   // Something else has taken all the room that there was.
   folder_.SetCapacity(folder_.used());
   for (const uint64_t end = i + 2000; i < end && !HasFailure(); ++i) write(i);
-  for (size_t told = 0; told < disk_.size(); ++told) {
-    EXPECT_EQ(disk_[told].empty(), told % 2 == 1) << told;
-  }
+  EXPECT_TRUE(disk_.empty()) << "it reclaims before the disk refuses a write";
   Close();
   Open(1);
   EXPECT_EQ(driver_->replica().store().live_keys(), 10u);
@@ -455,13 +453,11 @@ void DriverTest::WriteForLong() {
 
 TEST_F(DriverTest, OnAFullDiskASnapshotForWhichRoomWasKeptFreesTheLog) {
   WriteForLong();
-  EXPECT_TRUE(disk_.empty()) << "before the disk refuses any write";
 }
 
 TEST_F(DriverTest, SoItDoesWhereWritingOverTheMarkNeedsRoom) {
   folder_.CopyOnWrite();
   WriteForLong();
-  EXPECT_GE(disk_.size(), 6u) << "it was full, and was not, several times";
 }
 
 TEST_F(DriverTest, CleaningWaitsForItsValuesWhileWritesGoOn) {

@@ -53,6 +53,18 @@ uint64_t OutsideValues(absl::string_view file, uint64_t bit) {
              : bit;
 }
 
+// What a write of these adds to a segment.
+uint64_t BytesAtMost(absl::Span<const Record> records) {
+  constexpr uint64_t kFrameBytesMax = 128;
+  uint64_t bytes = kSegmentHeaderBytes;
+  for (const Record& record : records) {
+    bytes += kFrameBytesMax + record.payload.size();
+    for (const Value& value : record.payload.values())
+      bytes += kFrameBytesMax + value.size();
+  }
+  return bytes;
+}
+
 void FlipBit(std::string& bytes, uint64_t bit) {
   char& byte = bytes[bit / 8];
   byte = static_cast<char>(byte ^ (1 << (bit % 8)));
@@ -175,9 +187,10 @@ absl::Status ByteLog::Write(absl::Span<const Record> records,
   const size_t segments = log_->segments();
   absl::Status status = log_->Write(room);
   if (room.give_up) {
-    if (!absl::IsResourceExhausted(status) || log_->reserve_bytes() == 0) {
+    // After a refusal the reserve is filled again, as far as the disk allows.
+    if (!absl::IsResourceExhausted(status) ||
+        log_->reserve_bytes() < log_->segment_bytes() + BytesAtMost(records))
       return status;
-    }
     return absl::InternalError(
         "a snapshot that would free space is refused, although its reserved "
         "space is unused");
