@@ -82,7 +82,7 @@ class DescriptorBudget {
     return std::exchange(Of(use).demand, 0);
   }
 
-  // Called after each change of what is available, and must not change a share. Null: nobody is called.
+  // Called after each change of what is available, and must not change a share. May be null.
   void SetObserver(std::function<void()> observer) {
     observer_ = std::move(observer);
   }

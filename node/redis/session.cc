@@ -547,8 +547,9 @@ void Session::Update() {
         "other clients are sending too many large requests, so this one was "
         "not applied; retry, or split it");
   }
-  const size_t partial = parser_.argument_bytes();
-  memory_->partial_bytes += partial - std::exchange(counted_partial_, partial);
+  memory_->partial_bytes -= counted_partial_;
+  counted_partial_ = static_cast<uint32_t>(parser_.argument_bytes());
+  memory_->partial_bytes += counted_partial_;
   const size_t queued = connection_.queued_bytes();
   memory_->queued_bytes += queued - counted_queued_;
   counted_queued_ = queued;

@@ -232,9 +232,9 @@ class Session : public FdHandler {
   EventLoop* loop_;
   Owner* owner_;
   SessionMemory* memory_;
-  size_t counted_bytes_ = 0;  // In memory_->all_bytes.
-  size_t counted_partial_ = 0;
-  size_t counted_queued_ = 0;  // In memory_->queued_bytes.
+  size_t counted_bytes_ = 0;      // In memory_->all_bytes.
+  size_t counted_queued_ = 0;     // In memory_->queued_bytes.
+  uint32_t counted_partial_ = 0;  // In memory_->partial_bytes.
   bool started_ = false;
 
   Backlog backlog_;
