@@ -36,14 +36,9 @@ LargeRevision::LargeRevision(const StoreView& view, Host* host, ReadGate* gate,
       pace_(host, stream) {}
 
 absl::Status LargeRevision::CheckPin(const StoreView& view) {
-  const KeyHistory* const history = view->history();
-  const bool holds_up_writes = history != nullptr &&
-                               revision_ < history->compacted() &&
-                               host_.IsShortOfSpace();
-  if ((holds_up_writes && pace_.HasStalled()) ||
-      !pace_.Check(view, revision_, pinned_bytes_max_, bytes_left_))
-    return EventsWereCompacted();
-  return absl::OkStatus();
+  return pace_.Check(view, revision_, pinned_bytes_max_, bytes_left_)
+             ? absl::OkStatus()
+             : EventsWereCompacted();
 }
 
 absl::Status LargeRevision::Advance(const StoreView& view, size_t slice_bytes) {

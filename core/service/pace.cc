@@ -37,9 +37,8 @@ bool Pace::Check(const StoreView& view, Revision oldest,
       now >= lost_at_ + Lowered(Knob::kScanPinNanoseconds, kPinTime);
   if (history == nullptr || oldest < history->intact()) return !is_late;
   // An operator who runs FLUSHALL at a full node expects its space back.
-  const bool is_overdue =
-      is_late ||
-      (remnant_ != nullptr && (HasStalled() || now >= lost_at_ + kStallTime));
+  const bool is_overdue = is_late || HasStalled() ||
+                          (remnant_ != nullptr && now >= lost_at_ + kStallTime);
   const bool is_needed = is_overdue && host_->IsShortOfSpace();
   const bool is_costly = remnant_ != nullptr ||
                          history->CompactedBytesFrom(oldest) > pinned_bytes_max;

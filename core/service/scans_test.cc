@@ -351,15 +351,14 @@ TEST_F(ScansTest, AStalledClientLosesNothingThatNobodyNeeds) {
   EXPECT_TRUE(Resume().IsLast());
 }
 
-TEST_F(ScansTest, AStalledClientHoldsScarceSpaceOnlyForAWhile) {
+TEST_F(ScansTest, AClientHoldsScarceSpaceOnlyUntilItHasStalled) {
   is_short_of_space_ = true;
   BeginList();
-  Pass(2 * Pace::kPinTime);
   PutAll('b');
   CompactAll();
-  Pass(kSecond);
+  Pass(kStallTime / 2);
   EXPECT_TRUE(errors_[kStream].ok());
-  Pass(Pace::kPinTime);
+  Pass(kStallTime / 2 + kSecond);
   EXPECT_TRUE(absl::IsUnavailable(errors_[kStream]));
   EXPECT_TRUE(store_.IsFreeing());
 }

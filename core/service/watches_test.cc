@@ -474,6 +474,7 @@ TEST_F(LargeRevisionTest,
   EXPECT_THAT(Joined(1), ElementsAre(Keys(0, 100), Keys(0, 100)));
   EXPECT_TRUE(errors_[2].ok());
   is_short_of_space_ = true;
+  may_buffer_ = false;
   Pass(Watches::kGracePeriod);
   EXPECT_TRUE(absl::IsUnavailable(errors_[2]));
   EXPECT_TRUE(store_.IsFreeing());
