@@ -1,18 +1,23 @@
 #include "node/tell/logger.h"
 
-#include <fcntl.h>
-#include <poll.h>
+#include <signal.h>
+#include <spdlog/details/null_mutex.h>
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
-#include <spdlog/sinks/stdout_sinks.h>
+#include <spdlog/sinks/base_sink.h>
 #include <unistd.h>
 
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <ctime>
+#include <deque>
 #include <initializer_list>
 #include <memory>
+#include <mutex>
 #include <string>
+#include <thread>
 #include <utility>
 #include <variant>
 
@@ -66,31 +71,79 @@ std::string PatternOf(LogFormat format, NodeId self) {
                       "] %v");
 }
 
-// A terminal says that it takes more where it has room for a part of a line, and
-// lets wait who then writes all of it. So it is opened anew, to cut that line.
-// Others who have it open are not concerned.
-void OpenTerminalAnew() {
-  if (isatty(STDERR_FILENO) == 0) return;
-  const int terminal =
-      open("/proc/self/fd/2", O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-  if (terminal < 0) return;  // It may be another user's.
-  dup2(terminal, STDERR_FILENO);
-  close(terminal);
-}
+// Writes to standard error on a thread, since its reader may have stopped, or its disk may hang.
+class ErrorSink : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+ public:
+  ErrorSink() {
+    // The thread inherits the mask, and so takes no signal that is meant for the event loop.
+    sigset_t all;
+    sigset_t before;
+    sigfillset(&all);
+    pthread_sigmask(SIG_BLOCK, &all, &before);
+    std::thread([queue = queue_] { Drain(*queue); }).detach();
+    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+  }
+  ~ErrorSink() override {
+    std::unique_lock lock(queue_->mutex);
+    queue_->is_closed = true;
+    AwaitWritten(lock);
+  }
 
-// Whether a line can be written at once. The reader may have stopped: a
-// terminal, a pager, or a service that is stuck.
-bool TakesLines() {
-  pollfd error{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
-  return poll(&error, 1, /*timeout=*/0) != 0;
-}
+  bool HasRoom() const {
+    const std::lock_guard lock(queue_->mutex);
+    return queue_->unwritten_bytes < kQueuedBytesMax;
+  }
 
-// Ends the last line, if it was cut. False: there is no room even for that.
-bool EndCutLine() {
-  if (std::ferror(stderr) == 0) return true;
-  std::clearerr(stderr);
-  return std::fputc('\n', stderr) != EOF;
-}
+ private:
+  static constexpr size_t kQueuedBytesMax = size_t{64} * 1024;
+  static constexpr std::chrono::milliseconds kPatience{100};
+
+  struct Queue {
+    std::mutex mutex;
+    std::condition_variable changed;
+    std::deque<std::string> lines;
+    size_t unwritten_bytes = 0;  // With the line that is being written.
+    bool is_closed = false;
+  };
+
+  static void Drain(Queue& queue) {
+    std::unique_lock lock(queue.mutex);
+    for (bool is_cut = false;;) {
+      queue.changed.wait(
+          lock, [&] { return queue.is_closed || !queue.lines.empty(); });
+      if (queue.lines.empty()) return;
+      const std::string line = std::move(queue.lines.front());
+      queue.lines.pop_front();
+      lock.unlock();
+      // A full disk may have taken only a part of the last line.
+      const std::string text = is_cut ? "\n" + line : line;
+      const ssize_t written = write(STDERR_FILENO, text.data(), text.size());
+      if (written > 0) is_cut = text[static_cast<size_t>(written) - 1] != '\n';
+      lock.lock();
+      queue.unwritten_bytes -= line.size();
+      queue.changed.notify_all();
+    }
+  }
+
+  void AwaitWritten(std::unique_lock<std::mutex>& lock) {
+    queue_->changed.notify_all();
+    queue_->changed.wait_for(lock, kPatience,
+                             [this] { return queue_->unwritten_bytes == 0; });
+  }
+
+  // The process may end right after a line, so this waits for it, unless the thread is behind.
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    spdlog::memory_buf_t line;
+    formatter_->format(message, line);
+    std::unique_lock lock(queue_->mutex);
+    queue_->lines.emplace_back(line.data(), line.size());
+    queue_->unwritten_bytes += line.size();
+    if (queue_->unwritten_bytes == line.size()) AwaitWritten(lock);
+  }
+  void flush_() override {}
+
+  const std::shared_ptr<Queue> queue_ = std::make_shared<Queue>();
+};
 
 }  // namespace
 
@@ -113,16 +166,13 @@ Logger::Limit::Limit() : lines(kLinesAtOnce, kSecond / kLinesPerSecond) {}
 
 Logger::Logger(NodeId self, LogLevel level, LogFormat format, Clock clock)
     : self_(self), level_(level), format_(format), clock_(clock) {
-  OpenTerminalAnew();
-  lines_ = std::make_unique<spdlog::logger>(
-      "distdb", std::make_shared<spdlog::sinks::stderr_sink_st>());
+  lines_ =
+      std::make_unique<spdlog::logger>("distdb", std::make_shared<ErrorSink>());
   auto formatter = std::make_unique<spdlog::pattern_formatter>(
       spdlog::pattern_time_type::utc);
   formatter->add_flag<JournalFlag>('*').set_pattern(PatternOf(format, self));
   lines_->set_formatter(std::move(formatter));
   lines_->set_level(spdlog::level::debug);  // Log filters by level_.
-  // A node goes on without its log.
-  lines_->set_error_handler([](const std::string&) {});
 }
 
 Logger::~Logger() = default;
@@ -132,7 +182,8 @@ void Logger::Log(LogLevel level, absl::string_view event,
                  std::initializer_list<LogField> fields) {
   if (!Tells(level)) return;
   Limit& limit = limits_[event];
-  if (!TakesLines() || !EndCutLine() || !limit.lines.Take(clock_())) {
+  const auto& sink = static_cast<const ErrorSink&>(*lines_->sinks().front());
+  if (!sink.HasRoom() || !limit.lines.Take(clock_())) {
     ++limit.left_out;
     return;
   }

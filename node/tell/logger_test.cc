@@ -87,61 +87,59 @@ TEST(LoggerTest, AnEventThatComesTooOftenIsCounted) {
               EndsWith("again (and 7 more like this suppressed)\n"));
 }
 
-TEST(LoggerTest, NeverWaitsForWhoReadsIt) {
-  int ends[2];
-  ASSERT_EQ(pipe2(ends, O_CLOEXEC | O_NONBLOCK), 0);
-  // The end that is written to blocks, as standard error does.
-  ASSERT_EQ(fcntl(ends[1], F_SETFL, 0), 0);
+// Logs far more than `writer` takes, and then reads until a later line arrives.
+void ExpectNoWaitFor(int reader, int writer) {
   const int before = dup(STDERR_FILENO);
-  ASSERT_EQ(dup2(ends[1], STDERR_FILENO), STDERR_FILENO);
-  Logger logger(NodeId(0), LogLevel::kInfo, LogFormat::kText, &Now);
-  const std::string text(1000, 'x');
-  for (int i = 0; i < kLinesAtOnce; ++i) {
-    logger.Log(LogLevel::kInfo, "often", text);
-  }
+  ASSERT_EQ(dup2(writer, STDERR_FILENO), STDERR_FILENO);
   std::string told;
-  char bytes[4096];
-  const auto read_all = [&] {
-    for (ssize_t got = 0; (got = read(ends[0], bytes, sizeof(bytes))) > 0;) {
+  {
+    Logger logger(NodeId(0), LogLevel::kInfo, LogFormat::kText, &Now);
+    for (int i = 0; i < kLinesAtOnce; ++i)
+      logger.Log(LogLevel::kInfo, "often", std::string(1000, 'x'));
+    for (bool is_logged = false; !absl::StrContains(told, "last");) {
+      char bytes[4096];
+      const ssize_t got = read(reader, bytes, sizeof(bytes));
+      if (got <= 0) break;
       told.append(bytes, static_cast<size_t>(got));
+      if (is_logged) continue;
+      is_logged = absl::StrContains(told, "suppressed");
+      logger.Log(LogLevel::kInfo, "often", is_logged ? "last" : "again");
     }
-  };
-  read_all();
-  logger.Log(LogLevel::kInfo, "often", "again");
-  read_all();
+  }
   dup2(before, STDERR_FILENO);
-  for (const int fd : {before, ends[0], ends[1]}) close(fd);
-  const auto lines = std::count(told.begin(), told.end(), '\n');
-  EXPECT_GT(lines, 1);
-  EXPECT_THAT(told,
-              EndsWith(absl::StrCat("again (and ", kLinesAtOnce - lines + 1,
-                                    " more like this suppressed)\n")));
+  EXPECT_THAT(told, ContainsRegex("again \\(and [0-9]{3} more like this"));
+  EXPECT_THAT(told, Not(ContainsRegex("x[0-9]"))) << "each has its own line";
+  for (const int fd : {before, reader, writer}) close(fd);
 }
 
-TEST(LoggerTest, NorForATerminal) {
+TEST(LoggerTest, GoesOnWhileAPipeIsNotRead) {
+  int ends[2];
+  ASSERT_EQ(pipe2(ends, O_CLOEXEC), 0);
+  ExpectNoWaitFor(ends[0], ends[1]);
+}
+
+TEST(LoggerTest, GoesOnWhileATerminalIsNotRead) {
   const int reader = posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC);
   ASSERT_EQ(grantpt(reader), 0);
   ASSERT_EQ(unlockpt(reader), 0);
-  const int terminal = open(ptsname(reader), O_RDWR | O_NOCTTY | O_CLOEXEC);
+  ExpectNoWaitFor(reader, open(ptsname(reader), O_RDWR | O_NOCTTY | O_CLOEXEC));
+}
+
+// As on a frozen file system, `poll` gives no warning of a write that blocks.
+TEST(LoggerTest, GoesOnWhileAWriteBlocksThatSeemedPossible) {
+  int ends[2];
+  ASSERT_EQ(pipe2(ends, O_CLOEXEC), 0);
+  const auto pipe_bytes = static_cast<size_t>(fcntl(ends[1], F_GETPIPE_SZ));
   const int before = dup(STDERR_FILENO);
-  ASSERT_EQ(dup2(terminal, STDERR_FILENO), STDERR_FILENO);
+  ASSERT_EQ(dup2(ends[1], STDERR_FILENO), STDERR_FILENO);
   Logger logger(NodeId(0), LogLevel::kInfo, LogFormat::kText, &Now);
-  for (int i = 0; i < kLinesAtOnce; ++i) {
-    logger.Log(LogLevel::kInfo, "often", std::string(1000, 'x'));
-  }
+  logger.Log(LogLevel::kInfo, "long", std::string(2 * pipe_bytes, 'x'));
   std::string told;
-  while (!absl::StrContains(told, "again")) {
-    char bytes[4096];
-    const ssize_t got = read(reader, bytes, sizeof(bytes));
-    if (got <= 0) break;
-    told.append(bytes, static_cast<size_t>(got));
-    logger.Log(LogLevel::kInfo, "rare", "again");
-  }
+  for (char byte = 0; byte != '\n' && read(ends[0], &byte, 1) == 1;)
+    told += byte;
   dup2(before, STDERR_FILENO);
-  EXPECT_THAT(told, HasSubstr("again"));
-  EXPECT_THAT(told, Not(ContainsRegex("x[0-9]"))) << "each has its own line";
-  EXPECT_EQ(fcntl(terminal, F_GETFL) & O_NONBLOCK, 0) << "it is others', too";
-  for (const int fd : {before, terminal, reader}) close(fd);
+  EXPECT_THAT(told, EndsWith(std::string(2 * pipe_bytes, 'x') + "\n"));
+  for (const int fd : {before, ends[0], ends[1]}) close(fd);
 }
 
 TEST(LoggerTest, TheJournalHearsTheLevel) {

@@ -272,6 +272,10 @@ ssize_t read(int fd, void* to, size_t size) {
 
 ssize_t write(int fd, const void* bytes, size_t size) {
   DISTDB_SIMULATED(write, fd, bytes, size);
+  if (fd == STDERR_FILENO) {
+    host->Print(fd, {static_cast<const char*>(bytes), size});
+    return static_cast<ssize_t>(size);
+  }
   if (fd < Host::kFirstFd) return WriteToFile(*host, fd, bytes, size);
   const auto event = host->Find<EventFd>(fd);
   if (event == nullptr) return send(fd, bytes, size, 0);
