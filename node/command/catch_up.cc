@@ -77,15 +77,16 @@ std::string WhyBehind(const NodeLine& own, const Survey& goal) {
       " is still catching up; retry, or choose another node with --addr");
 }
 
-// A node that was cut off a moment ago does not know it yet. So a peer counts only if the node has
-// heard from it since `began`, or if it is among those that the command has `asked` itself.
+// A node that was cut off a moment ago does not know it yet. So a peer counts only once it is known
+// to have been `alive` since `began`. A slow survey overstates silences, so it only adds to those.
 std::string WhyCutOff(const Survey& survey, const ModeRow& mode, Time began,
-                      NodeSet asked) {
+                      NodeSet& alive) {
   const int64_t waited_ms = (survey.asked_at - began) / kMillisecond;
+  alive = alive | survey.Where([&](const NodeLine& line) {
+    return line.up && line.silent_ms <= waited_ms;
+  });
   const NodeSet absent = survey.Where([&](const NodeLine& line) {
-    return !line.up || line.suspected ||
-           (line.silent_ms > waited_ms &&
-            !asked.Contains(NodeId(line.id - 1))) ||
+    return !line.up || line.suspected || !alive.Contains(NodeId(line.id - 1)) ||
            (line.lacks_data && !mode.IsBestEffort());
   });
   const int nodes = static_cast<int>(survey.lines.size());
@@ -111,7 +112,7 @@ std::string CatchUp(DatabaseClient& client) {
   const ModeRow* const mode = ModeOfLocalReads(client);
   if (mode == nullptr) return "";
   const Time began = EventLoop::ReadClock();
-  NodeSet asked;
+  NodeSet alive;
   std::vector<NodeLine> own_lines;
   std::vector<std::pair<Endpoint, DatabaseClient>> others;
   for (const Endpoint& address : client.OtherNodes()) {
@@ -125,13 +126,13 @@ std::string CatchUp(DatabaseClient& client) {
           " reports data that its peers have lost; back it up with --addr=",
           ToString(address));
     }
-    asked.Insert(NodeId(line.id - 1));
+    alive.Insert(NodeId(line.id - 1));
     own_lines.push_back(line);
     others.emplace_back(address, *std::move(other));
   }
   // A node that has just started is still connecting.
   PollBriefly(
-      [&] { return WhyCutOff(Survey(client), *mode, began, asked).empty(); });
+      [&] { return WhyCutOff(Survey(client), *mode, began, alive).empty(); });
   Survey goal(client);
   const int faults =
       mode->Liars(std::max<int>(static_cast<int>(goal.lines.size()), 1));
@@ -140,7 +141,7 @@ std::string CatchUp(DatabaseClient& client) {
                         " have lost data; back up one of them too, if they "
                         "have taken writes since");
   }
-  if (goal.own.asked) asked.Insert(NodeId(goal.own.id - 1));
+  if (goal.own.asked) alive.Insert(NodeId(goal.own.id - 1));
   goal.lines.insert(goal.lines.end(), own_lines.begin(), own_lines.end());
   const auto has_caught_up = [&](DatabaseClient& node) {
     const NodeLine own = Survey(node).own;
@@ -157,7 +158,7 @@ std::string CatchUp(DatabaseClient& client) {
   const Survey now(client);
   if (!now.own.asked) return "the node did not report its progress; retry";
   const std::string behind = WhyBehind(now.own, goal);
-  return behind.empty() ? WhyCutOff(now, *mode, began, asked) : behind;
+  return behind.empty() ? WhyCutOff(now, *mode, began, alive) : behind;
 }
 
 std::string AwaitReplication(DatabaseClient& client) {

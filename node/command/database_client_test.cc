@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include <functional>
 #include <string>
 #include <thread>
 #include <utility>
@@ -13,22 +14,27 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "net/socket.h"
 #include "net/unique_fd.h"
+#include "node/command/catch_up.h"
 
 namespace distdb {
 namespace {
 
 using ::testing::HasSubstr;
 
-// Answers PING as a node does, and every other request with the same bytes; with none, it
-// hangs up.
+// Answers PING as a node does, and every other request as it is told; with no bytes, it hangs up.
 class FakeNode {
  public:
-  explicit FakeNode(std::string answer)
+  using Answer = std::function<std::string(absl::string_view request)>;
+
+  explicit FakeNode(Answer answer)
       : answer_(std::move(answer)), thread_([this] { Serve(); }) {}
+  explicit FakeNode(const std::string& always)
+      : FakeNode([always](absl::string_view) { return always; }) {}
   ~FakeNode() {
     shutdown(listener_.get(), SHUT_RDWR);
     thread_.join();
@@ -57,13 +63,14 @@ class FakeNode {
       const ssize_t count = recv(client.get(), buffer, sizeof(buffer), 0);
       if (count <= 0) return;
       const absl::string_view request(buffer, static_cast<size_t>(count));
-      const bool pings = absl::StrContains(request, "PING");
-      if (!pings && answer_.empty()) return;
-      WriteSome(client, pings ? "+PONG\r\n" : answer_).IgnoreError();
+      const std::string answer =
+          absl::StrContains(request, "PING") ? "+PONG\r\n" : answer_(request);
+      if (answer.empty()) return;
+      WriteSome(client, answer).IgnoreError();
     }
   }
 
-  const std::string answer_;
+  const Answer answer_;
   const UniqueFd listener_ = *Listen({"127.0.0.1", 0});
   std::thread thread_;
 };
@@ -84,6 +91,26 @@ TEST(DatabaseClientTest, ANodeThatIsDownIsPassedOver) {
       DatabaseClient::Connect({.nodes = {nobody, nobody}}).status();
   EXPECT_EQ(none.code(), absl::StatusCode::kUnavailable);
   EXPECT_THAT(std::string(none.message()), HasSubstr("none of 2 nodes"));
+}
+
+TEST(CatchUpTest,
+     PeersThatWereHeardOnceConfirmTheDataHoweverSlowLaterRepliesAre) {
+  for (const int quick_replies : {0, 1, 2, 3}) {
+    int replies = 0;
+    const FakeNode node([&](absl::string_view request) {
+      std::string text = "mode: bracha\n";
+      if (absl::StrContains(request, "NODES")) {
+        const int silent_ms = replies++ < quick_replies ? 0 : 60'000;
+        text = "1 a up delivered=1 (asked)\n";
+        for (int id = 2; id <= 4; ++id)
+          absl::StrAppend(&text, id, " a up silent=", silent_ms,
+                          "ms delivered=1\n");
+      }
+      return absl::StrCat("$", text.size(), "\r\n", text, "\r\n");
+    });
+    DatabaseClient client = ConnectTo({node.endpoint()});
+    EXPECT_EQ(CatchUp(client).empty(), quick_replies > 0) << quick_replies;
+  }
 }
 
 TEST(DatabaseClientTest, AReadGoesOnToTheNextNodeWhateverHappens) {
