@@ -52,8 +52,9 @@ absl::Status LogReserve::MakeRoomFor(absl::FunctionRef<absl::Status()> write,
   if (!status.ok()) return status;
   status = write();
   while (absl::IsResourceExhausted(status) && bytes_ > floor_bytes) {
-    const absl::Status given =
-        Resize(bytes_ - std::min(segment_bytes_, bytes_ - floor_bytes));
+    // In whole segments: on a file system that copies on write, cutting a block needs space.
+    const absl::Status given = Resize(
+        std::max((bytes_ - 1) / segment_bytes_ * segment_bytes_, floor_bytes));
     if (!given.ok()) return given;
     status = write();
   }

@@ -187,9 +187,10 @@ absl::Status ByteLog::Write(absl::Span<const Record> records,
   const size_t segments = log_->segments();
   absl::Status status = log_->Write(room);
   if (room.give_up) {
-    // After a refusal the reserve is filled again, as far as the disk allows.
+    // After a refusal the reserve is filled again. Copying on write takes the bytes twice.
     if (!absl::IsResourceExhausted(status) ||
-        log_->reserve_bytes() < log_->segment_bytes() + BytesAtMost(records))
+        log_->reserve_bytes() <
+            log_->segment_bytes() + 2 * BytesAtMost(records))
       return status;
     return absl::InternalError(
         "a snapshot that would free space is refused, although its reserved "

@@ -297,16 +297,17 @@ TEST_P(StorageTest, AReadOfManyKeysIsAtomicThoughSomeAreNotCached) {
 }
 
 TEST_P(StorageTest, NearlyFullDisksRefuseNewDataButTakeDeletes) {
-  const auto set_free = [&](int id, uint64_t bytes) {
-    MachineOf(cluster_.ConfigFlag(id)).disk.faults().free_bytes = bytes;
+  const auto fill = [&](int id) {
+    MachineOf(cluster_.ConfigFlag(id)).disk.LeaveFree(0);
   };
+  int key = kKeys;
   const auto refuses = [&](int id) {
-    return absl::StrContains(Put(id, 0).message(), "is nearly full");
+    return absl::StrContains(Put(id, key++).message(), "is nearly full");
   };
-  set_free(4, 900'000);
+  fill(4);
   EXPECT_TRUE(Eventually([&] { return refuses(4); }));
   EXPECT_TRUE(Put(1, 0).ok()) << "one such disk is tolerated";
-  for (const int id : {2, 3}) set_free(id, 900'000);
+  for (const int id : {2, 3}) fill(id);
   EXPECT_TRUE(Eventually([&] { return refuses(1); }));
   DeleteAllButEveryTenth();
   EXPECT_TRUE(Eventually([&] { return Put(1, 0).ok() && Put(4, 0).ok(); }));
