@@ -74,15 +74,18 @@ Time Admission::DeadlineOf(const WaitingWrite& write) const {
 
 Time Admission::ExpiryOf(const WaitingWrite& write) const {
   if (!write.has_deadline) return DeadlineOf(write);
-  if (!IsOverloaded(write.request.came))
+  const bool is_overloaded = IsOverloaded(write.request.came);
+  // A late round may have been one of TCP's slow start. A timeout shows that late writes do miss.
+  if (!is_overloaded && write.request.came >= timed_out_until_)
     return DeadlineOf(write) - window_.baseline();
   const Duration timeout = TimeoutOf(write);
   // With less time than the last write took, it would commit only after its client has left. But
   // one that was very late says little about the next.
   const Duration least = std::min(
       latency_ * 5 / 4, std::max(timeout * 3 / 4, window_.allowed_latency()));
-  // Some writes are refused anyway, and the others should not miss narrowly.
-  const Duration ample = std::min(TimeToCommit(), timeout / 3);
+  // Under overload some writes are refused anyway, and the others should not miss narrowly.
+  const Duration ample =
+      is_overloaded ? std::min(TimeToCommit(), timeout / 3) : 0;
   return DeadlineOf(write) - std::max(least, ample);
 }
 

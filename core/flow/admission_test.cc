@@ -276,6 +276,27 @@ TEST_F(AdmissionTest, WithoutOverloadAWriteWaitsUntilOnlyTheBaselineIsLeft) {
   }
 }
 
+TEST_F(AdmissionTest, AfterATimeoutNoWriteIsAdmittedWithOnlyTheBaselineLeft) {
+  clients_ = {{.bytes = 700'000}};
+  Admission& node = nodes_[0];
+  const auto admitted_after = [&](Duration wait) {
+    now_ = now_ + wait;
+    return node.TakeAdmitted(now_, {.has_writes = false}).size();
+  };
+  for (const int percent : {50, 70, 90}) {
+    admitted_after(100 * kTimeout);
+    const WriteId lost = Send(0);
+    ASSERT_EQ(admitted_after(0), 1u);
+    now_ = now_ + kTimeout - kTimeout / 100 * percent;
+    Send(0);
+    ASSERT_EQ(admitted_after(kTimeout / 100 * percent), 0u);
+    node.NoteAnswered(
+        Answer(lost.first, lost.second, absl::DeadlineExceededError("")), now_);
+    EXPECT_EQ(admitted_after(0), 0u) << percent;
+    EXPECT_EQ(node.TakeRefused().size(), 1u);
+  }
+}
+
 TEST_F(AdmissionTest, WritesWaitForDiskSpaceButUrgentOnesDoNot) {
   Admission& node = nodes_[0];
   clients_ = {{.bytes = 10, .sender = {.connection = 1, .space_cost = 100}},
