@@ -153,8 +153,10 @@ class Requester : public Connected {
             endpoint().slow_read_until() > call_.sent_at))
         cluster_.guarantees.Abandon(now(), call_);
     } else if (!absl::IsCancelled(stream_->error)) {
-      if (cluster_.endpoints.contains(call_.node) && endpoint().HasGrants())
-        cluster_.guarantees.NoteGrants();
+      const bool is_up = cluster_.endpoints.contains(call_.node);
+      if (is_up && endpoint().HasGrants()) cluster_.guarantees.NoteGrants();
+      // A node with a fast clock times the call out before its client does.
+      if (is_up && endpoint().AwaitsRepair()) call_.is_local = false;
       cluster_.guarantees.Fail(now(), call_, stream_->error);
     }
     Sleep(Learn(response) + (response == nullptr ? 50 * kMillisecond : 0));

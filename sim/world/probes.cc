@@ -18,6 +18,8 @@ namespace {
 constexpr char kProbedKey[] = "lock";
 // Its writes wait behind no other client's.
 constexpr ClientId kProbeClient{7};
+// So long after a start, reads wait for the clocks of a majority (core/replica/timekeeper.h).
+constexpr Duration kClocksAwaited = 1500 * kMillisecond;
 
 }  // namespace
 
@@ -66,6 +68,9 @@ void Probes::BeginNextStage() {
   bound_ = std::min(
       run_.plan.progress_bound,
       ProbeBound(run_.plan, LongestTimeout(), stage_ == Stage::kExpiry));
+  // A follower of mode raft hears only the leader's clock here, since no pings are simulated.
+  if (stage_ == Stage::kRead)
+    bound_ += std::max<Duration>(last_start_ + kClocksAwaited - since_, 0);
   bool wants_ttl = stage_ == Stage::kWrite;
   for (const NodeId node : run_.plan.Returning()) {
     if (stage_ == Stage::kRead || stage_ == Stage::kExpiry) {

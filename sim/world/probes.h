@@ -37,6 +37,9 @@ class Probes final : public Checker {
   // To be called regularly after the healing. The plan asks nothing after `last_ask`.
   void Look(Time last_ask, bool has_byzantine_leader);
 
+  void OnStart(Time at, NodeId, absl::Span<const Record>) override {
+    last_start_ = at;
+  }
   void OnReply(Time at, NodeId node, const Reply& reply) override;
   void OnStep(Time at, NodeId node, const Event& event,
               const Effects& effects) override;
@@ -58,7 +61,8 @@ class Probes final : public Checker {
   const Nodes& nodes_;
   Stage stage_ = Stage::kIdle;
   bool has_byzantine_leader_ = false;
-  int rounds_ = 0;  // Of steady writes.
+  int rounds_ = 0;   // Of steady writes.
+  Time last_start_;  // Of any node.
   Time since_;
   Duration bound_ = 0;
   std::map<NodeId, RequestId> waiting_;
