@@ -167,7 +167,6 @@ absl::Status Replica::RestoreStore(absl::Span<const Record> records) {
 }
 
 size_t Replica::StateBytes() const {
-  constexpr size_t kLeaseBytes = 160;
   if (store_.history() == nullptr) return 0;
   return store_.snapshot_bytes() +
          store_.unsettled_entries().size() * (kLineageBytes + kExpiryBytes) +

@@ -169,6 +169,7 @@ class Replica {
   bool IsMakingRoom() const { return replicator_->IsMakingRoom(); }
   // The most that a snapshot of the current store takes. Deleting a key does not increase it.
   size_t SnapshotBytesMax() const;
+  static constexpr size_t kLeaseBytes = 160;  // Of those, for each lease.
   // How it gets what it lacks from its peers.
   const transfer::Transfer& transfer() const;
   // Whether it has the store with which its epoch began (Config::start).

@@ -11,8 +11,6 @@
 namespace distdb::space {
 namespace {
 
-constexpr int64_t kLeaseBytes = 160;
-
 int64_t TombstoneBytes(const Write& deletes, const Store& store) {
   int64_t bytes = 0;
   for (const Mutation& each : deletes.mutations) {
@@ -33,7 +31,7 @@ bool GrantsLease(const Operation& operation) {
 
 int64_t GrowthOf(const Command& write, const Replica& replica) {
   if (const auto* const transaction = std::get_if<Transaction>(&write))
-    return kLeaseBytes *
+    return int64_t{Replica::kLeaseBytes} *
            std::ranges::count_if(transaction->operations, GrantsLease);
   const bool has_log =
       (RowOf(replica.config().mode).commands & kMayTransact) != 0;
