@@ -5,9 +5,10 @@
 // compacted history. The response then hurries, which means that it no longer waits, provided that
 // its rest fits into spare memory.
 //
-// It fails only if it cannot hurry kPinTime after it has lost its revision, and either the host is
-// short of space, or its pin is costly and its client has stalled. A host that is short of space
-// takes a remnant back sooner: after kStallTime, or at once from a stalled client.
+// A pin on a lost revision ends once its client has stalled while the host is short of space. It
+// also times out after kPinTime if the host is short, or if it is costly and its client has
+// stalled. A short host takes a remnant back after kStallTime. The response then fails, unless it
+// can hurry.
 
 #ifndef DISTDB_CORE_SERVICE_PACE_H_
 #define DISTDB_CORE_SERVICE_PACE_H_

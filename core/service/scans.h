@@ -8,10 +8,9 @@
 //
 // A slice whose values are not cached waits until the host has fetched them.
 //
-// A scan outlives the compaction of its revision as long as its pin holds (KeyHistory::Pin), but
-// only by Pace::kPinTime if the host is short of space. It fails with Unavailable after that, or
-// when FLUSHALL or a state transfer takes the revision away. A client that has part of one gRPC
-// message by then sees that message cut off.
+// A scan outlives the compaction of its revision as long as its pin holds (KeyHistory::Pin and
+// pace.h). It fails with Unavailable after that, or when FLUSHALL or a state transfer takes the
+// revision away. A client that has part of one gRPC message by then sees that message cut off.
 //
 // The response to a transaction or a write survives all these cases, as pace.h describes.
 

@@ -19,7 +19,7 @@ struct NodeLine {
   // Per origin, what it has durably delivered; empty where that is unknown.
   std::vector<uint64_t> delivered;
   bool suspected = false;  // It has been silent for a while.
-  int64_t silent_ms = 0;   // An earlier release does not report it.
+  int64_t silent_ms = 0;
 };
 
 // Lines that do not have the form of status_text.h are left out.

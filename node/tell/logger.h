@@ -9,7 +9,7 @@
 //
 // Of one event at most kLinesAtOnce are told at once and kLinesPerSecond on
 // average; the next that is told says how many were left out. So are those that
-// standard error does not take at once: a node never waits for who reads them.
+// find 64 KiB unwritten. A thread writes the lines, and a node waits at most 100 ms for it.
 //
 // Not thread-safe.
 
@@ -56,8 +56,7 @@ class Logger {
  public:
   using Clock = Time (*)();
 
-  // `clock` is for the limits alone. Where standard error is a terminal, writing to it no
-  // longer blocks in this process.
+  // `clock` is for the limits alone.
   Logger(NodeId self, LogLevel level, LogFormat format, Clock clock);
   ~Logger();
 
