@@ -58,11 +58,17 @@ Duration RecoveryBound(const Plan& plan) {
   const Overload& overload = plan.overload;
   // In mode broadcast a node's peers commit at its full capacity while it is away. It has only what
   // the steady load leaves to catch up on that burst.
-  const Duration backlog =
-      config.mode == Mode::kBroadcast && !plan.actions.empty()
-          ? overload.burst_time * 100 /
-                std::max(100 - Duration{overload.steady_percent}, Duration{1})
-          : 0;
+  Duration backlog = config.mode == Mode::kBroadcast ? overload.burst_time : 0;
+  // In mode bracha a state transfer ends with a snapshot of all that was committed.
+  if (config.mode == Mode::kBracha) {
+    backlog = plan.heal_at.value() / TimePerWrite(plan) *
+              BytesPerWrite(plan).disk * overload.disk_byte_time;
+  }
+  backlog =
+      plan.actions.empty()
+          ? 0
+          : backlog * 100 /
+                std::max(100 - Duration{overload.steady_percent}, Duration{1});
   // The clients of the fault phase use up their attempts, the longest backoff ends, and
   // each faulty node and one more may have to be replaced as the leader.
   return backlog + (1 + Duration{overload.retries}) * config.request_timeout +
