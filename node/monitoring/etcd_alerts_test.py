@@ -197,8 +197,14 @@ class EtcdAlertsTest(unittest.TestCase):
         prometheus.wait_for(('SlowDisk', 4))
         hang.unlink()
 
-        # The others may stay in their view and keep its leader, but have no quorum.
+        def votes_fail_visibly() -> bool:
+            """An idle voter sends nothing to a peer that is down."""
+            endpoint.put('key')
+            return ('PeerUnreachable', 1) in prometheus.firing()
         cluster.kill(3)
+        wait_for('the alert of an unreachable peer', votes_fail_visibly)
+
+        # The others may stay in their view and keep its leader, but have no quorum.
         cluster.kill(4)
         prometheus.wait_for(('NoLeader', 1), ('NoLeader', 2), ('NoLeader', 5))
 
@@ -207,7 +213,6 @@ class EtcdAlertsTest(unittest.TestCase):
             self.assertEqual(endpoint.put('key'), 'UNAVAILABLE')
             return ('ProposalsFail', 5) in prometheus.firing()
         wait_for('the alert of failed proposals', puts_fail_visibly)
-        prometheus.wait_for(('PeerUnreachable', 1))
         self.assertEqual(prometheus.query('max_over_time(ALERTS{alertname="Fragmented"}[1h])'), [])
 
     def test_a_raft_cluster_counts_what_its_clients_see(self) -> None:
