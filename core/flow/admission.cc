@@ -19,7 +19,7 @@ constexpr size_t kWriteOverheadBytes = 64;
 constexpr size_t kUrgentWindowBytes = 256 * 1024;
 // A connection with less than this waiting may use the reserve of a full queue.
 constexpr size_t kModestBytes = 64 * 1024;
-constexpr Duration kRatePeriod = 500 * kMillisecond;
+constexpr Duration kOverloadedAfter = kSecond;
 constexpr Duration kOverloadShownFor = 5 * kSecond;
 // A write that has timed out may never be applied here, so it keeps its room only this long.
 constexpr int kTimeoutsUntilLost = 8;
@@ -74,18 +74,21 @@ Time Admission::DeadlineOf(const WaitingWrite& write) const {
 
 Time Admission::ExpiryOf(const WaitingWrite& write) const {
   if (!write.has_deadline) return DeadlineOf(write);
-  const bool is_overloaded = IsOverloaded(write.request.came);
-  // A late round may have been one of TCP's slow start. A timeout shows that late writes do miss.
-  if (!is_overloaded && write.request.came >= timed_out_until_)
+  const Time came = write.request.came;
+  // Slow rounds prove nothing, since TCP or the window may still be growing.
+  if (came >= std::max(shedding_until_, timed_out_until_))
     return DeadlineOf(write) - window_.baseline();
   const Duration timeout = TimeoutOf(write);
   // With less time than the last write took, it would commit only after its client has left. But
   // one that was very late says little about the next.
   const Duration least = std::min(
       latency_ * 5 / 4, std::max(timeout * 3 / 4, window_.allowed_latency()));
-  // Under overload some writes are refused anyway, and the others should not miss narrowly.
-  const Duration ample =
-      is_overloaded ? std::min(TimeToCommit(), timeout / 3) : 0;
+  if (came >= shedding_until_) return DeadlineOf(write) - least;
+  // Some writes are refused anyway, so the others should not miss narrowly. For a connection that
+  // offers too much, a long queue would only add latency.
+  const Duration ample = ordinary_.queue.IsMarked(write.connection)
+                             ? timeout * 3 / 4
+                             : std::min(TimeToCommit(), timeout / 3);
   return DeadlineOf(write) - std::max(least, ample);
 }
 
@@ -102,23 +105,6 @@ bool Admission::IsAboutToBeAbandoned(const WaitingWrite& write) const {
          came < *abandoned_arrival_ + TimeToCommit();
 }
 
-// A single period may have been one of TCP's slow start, or of an election.
-bool Admission::KnowsCapacity() const {
-  return backlog_.has_value() && backlog_->rates[1] > 0;
-}
-
-bool Admission::WouldMissDeadline(const WaitingWrite& write) const {
-  if (!write.has_deadline || !KnowsCapacity()) return false;
-  const double rate = std::max(backlog_->rates[0], backlog_->rates[1]);
-  // A connection that has been refused offers too much. A long queue would only add latency.
-  const Duration wait_max = ordinary_.queue.IsMarked(write.connection)
-                                ? TimeoutOf(write) / 4
-                                : ExpiryOf(write) - write.request.came;
-  return static_cast<double>(
-             ordinary_.queue.BytesAhead(write.connection, write.bytes)) >
-         rate * static_cast<double>(wait_max);
-}
-
 void Admission::Add(Request write, const Sender& sender, Time now) {
   write.came = now;
   const size_t bytes = BytesWritten(write.command) + kWriteOverheadBytes;
@@ -131,9 +117,7 @@ void Admission::Add(Request write, const Sender& sender, Time now) {
   WaitingWrite waiting{
       std::move(write),    sender.connection, bytes,
       sender.has_deadline, sender.user,       sender.space_cost};
-  if (!HasMemory(lane, waiting) ||
-      (!sender.is_urgent && WouldMissDeadline(waiting)))
-    return Shed(lane, waiting, now);
+  if (!HasMemory(lane, waiting)) return Shed(lane, waiting, now);
   const Time expiry = ExpiryOf(waiting);
   lane.queue.Add(std::move(waiting), expiry);
 }
@@ -157,7 +141,10 @@ void Admission::Refuse(const WaitingWrite& write, const absl::Status& why) {
 void Admission::Shed(Lane& lane, const WaitingWrite& write, Time now) {
   if (!pause_.ok()) return Refuse(write, pause_);
   ++refusals_;
-  lane.queue.Mark(write.connection);
+  shedding_until_ = overloaded_until_;
+  // A shorter backlog may still clear by itself.
+  if (now - 2 * request_timeout_ >= backlog_since_)
+    lane.queue.Mark(write.connection);
   const bool is_stalled =
       progress_at_ <= write.request.came && now > write.request.came;
   Refuse(write, absl::ResourceExhaustedError(
@@ -235,7 +222,8 @@ void Admission::NoteAnswered(const Reply& reply, Time now) {
   } else if (has_committed) {
     progress_at_ = now;
     timed_out_bytes_ = 0;  // Writes commit in order.
-    if (backlog_.has_value() && !is_urgent) backlog_->period_bytes += bytes;
+    if (!is_urgent && now - kOverloadedAfter >= backlog_since_)
+      overloaded_until_ = now + kOverloadShownFor;
     if (timed_.has_value()) timed_->round.own_bytes += bytes;
   }
   if (!timed_.has_value() || timed_->id != id) return;
@@ -254,25 +242,6 @@ void Admission::NoteApplied(const Delivery& delivery) {
   } else if (timed_.has_value()) {
     timed_->round.other_bytes += delivery.payload.size();
   }
-}
-
-void Admission::EndRound(Time now) {
-  latency_ = timed_->round.latency;
-  window_.NoteRound(timed_->round, now);
-  timed_.reset();
-  // While the window still grows, its rate says nothing about the capacity. Under overload it only
-  // competes with those of other nodes.
-  if (!backlog_.has_value() ||
-      (!IsOverloaded(now) && window_.bytes() > backlog_->window_bytes / 4 * 5))
-    backlog_ = Backlog{.window_bytes = window_.bytes(), .period_start = now};
-  const Duration period = now - backlog_->period_start;
-  if (period < kRatePeriod) return;
-  const double rate =
-      static_cast<double>(backlog_->period_bytes) / static_cast<double>(period);
-  backlog_ = Backlog{.window_bytes = backlog_->window_bytes,
-                     .period_start = now,
-                     .rates = {rate, backlog_->rates[0]}};
-  if (rate > 0 && KnowsCapacity()) overloaded_until_ = now + kOverloadShownFor;
 }
 
 void Admission::Serve(Lane& lane, Time now) {
@@ -307,13 +276,18 @@ std::vector<Request> Admission::TakeAdmitted(Time now,
   window_.SetCluster(replica.baseline, replica.members);
   space_ = replica.space;
   // The round ends only here, so that it includes the rest of the timed write's batch.
-  if (timed_.has_value() && timed_->is_answered) EndRound(now);
+  if (timed_.has_value() && timed_->is_answered) {
+    latency_ = timed_->round.latency;
+    window_.NoteRound(timed_->round, now);
+    timed_.reset();
+  }
   // Otherwise each write would get only what the queue has left of its timeout, and miss that too.
   if (std::exchange(has_committed_late_, false)) progress_at_ = now;
   if (!replica.has_writes || now >= timed_out_until_) timed_out_bytes_ = 0;
   Serve(urgent_, now);
   Serve(ordinary_, now);
-  if (ordinary_.queue.empty()) backlog_.reset();
+  backlog_since_ =
+      ordinary_.queue.empty() ? kNever : std::min(backlog_since_, now);
   if (!timed_.has_value() && !admitted_.empty()) {
     timed_ =
         TimedWrite{.id = {admitted_.back().client, admitted_.back().request},

@@ -10,7 +10,6 @@
 #ifndef DISTDB_CORE_FLOW_ADMISSION_H_
 #define DISTDB_CORE_FLOW_ADMISSION_H_
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -107,20 +106,10 @@ class Admission {
     bool is_answered = false;
     CongestionWindow::Round round;
   };
-  // The progress since the ordinary queue was last empty, and the window last grew much.
-  struct Backlog {
-    size_t window_bytes = 0;  // At its start.
-    Time period_start;
-    size_t period_bytes = 0;
-    std::array<double, 2> rates =
-        {};  // Of the last two periods, in bytes per nanosecond.
-  };
 
   bool HasRoom(const Lane& lane, size_t bytes, uint64_t space_cost) const;
   bool CanAdmit(const Lane& lane) const;
   bool HasMemory(const Lane& lane, const WaitingWrite& write) const;
-  bool KnowsCapacity() const;
-  bool WouldMissDeadline(const WaitingWrite& write) const;
   Duration TimeoutOf(const WaitingWrite& write) const {
     return write.request.TimeoutOr(request_timeout_);
   }
@@ -135,7 +124,6 @@ class Admission {
   void Refuse(const WaitingWrite& write, const absl::Status& why);
   void Shed(Lane& lane, const WaitingWrite& write, Time now);
   void Serve(Lane& lane, Time now);
-  void EndRound(Time now);
 
   const NodeId self_;
   const Duration request_timeout_;
@@ -154,10 +142,12 @@ class Admission {
   std::optional<TimedWrite> timed_;
   Duration latency_ = 0;  // Of the last round.
   Time progress_at_;
-  std::optional<Backlog> backlog_;
+  Time backlog_since_ =
+      kNever;  // Since when ordinary writes have been waiting.
   // The arrival of the last write that was abandoned shortly before its turn.
   std::optional<Time> abandoned_arrival_;
   Time overloaded_until_;
+  Time shedding_until_;  // Of an overload in which a write was refused.
   uint64_t refusals_ = 0;
   std::vector<Request> admitted_;
   std::vector<Reply> refused_;

@@ -52,7 +52,7 @@ class AdmissionTest : public ::testing::Test {
                           kQueueBytes);
   }
 
-  WriteId Send(size_t number) {
+  WriteId Send(size_t number, Duration timeout = kTimeout) {
     const Client& client = clients_[number];
     const WriteId id{ClientId(number), RequestId(++requests_)};
     const Write write{{{.kind = MutationKind::kPut,
@@ -62,7 +62,7 @@ class AdmissionTest : public ::testing::Test {
       sender.connection = requests_ + 1'000;
       departures_.emplace(now_ + client.patience, id);
     }
-    nodes_[client.node].Add({id.first, id.second, write, Time(), kTimeout},
+    nodes_[client.node].Add({id.first, id.second, write, Time(), timeout},
                             sender, now_);
     return id;
   }
@@ -164,6 +164,10 @@ class AdmissionTest : public ::testing::Test {
 TEST_F(AdmissionTest, ABurstIsServedAtTheCapacityWithAShortQueueInTheCluster) {
   for (const int multiple : {2, 10}) {
     OfferAtEachNode(50 * multiple);
+    // Only the first writes that miss their deadline show a node the overload.
+    Run(45 * kSecond);
+    EXPECT_GT(Sum(&Client::Tally::served), 45 * 190);
+    EXPECT_LT(Sum(&Client::Tally::late), 45 * 2);
     Run(30 * kSecond);
     EXPECT_GT(Sum(&Client::Tally::served), 30 * 190);
     EXPECT_EQ(Sum(&Client::Tally::late), 0);
@@ -232,7 +236,7 @@ TEST_F(AdmissionTest, ABaselineNearTheTimeoutLeavesTimeForTheBytes) {
   }
 }
 
-TEST_F(AdmissionTest, TheRateOfAWindowThatStillGrowsRefusesNothing) {
+TEST_F(AdmissionTest, AWindowThatStillGrowsRefusesNothing) {
   time_per_byte_ = 10;
   delay_ = 500 * kMillisecond;
   Run(kSecond);
@@ -259,6 +263,38 @@ TEST_F(AdmissionTest, ASuddenLoadIsServedWhileTheLinksSpeedUp) {
       EXPECT_EQ(refused + clients_[0].tally.refused, 0)
           << per_second << " " << percent;
     }
+  }
+}
+
+// However steady a low rate has been, it may be TCP's and not the links'.
+TEST_F(AdmissionTest, ASlowPhaseThatEndsBeforeTheDeadlinesRefusesNothing) {
+  for (const int delay_ms : {2, 100, 300}) {
+    for (const int slow_ms : {1'200, 1'800, 2'400}) {
+      delay_ = delay_ms * kMillisecond;
+      clients_ = {{}};
+      Run(30 * kSecond);
+      clients_[0].per_second = 200;
+      time_per_byte_ = 2'000;
+      Run(slow_ms * kMillisecond);
+      const int refused = clients_[0].tally.refused;
+      time_per_byte_ = 10;
+      Run(10 * kSecond);
+      EXPECT_EQ(refused + clients_[0].tally.refused, 0)
+          << delay_ms << " " << slow_ms;
+    }
+  }
+}
+
+TEST_F(AdmissionTest, AFewMissedDeadlinesCauseNoFurtherRefusals) {
+  for (const int after_ms : {100, 400, 700}) {
+    // A write behind this burst waits longer than its deadline allows.
+    clients_ = {{}};
+    Run(30 * kSecond);
+    for (int i = 0; i < 800; ++i) Send(0);
+    Run(after_ms * kMillisecond);
+    Send(0, /*timeout=*/kSecond);
+    Run(kTimeout);
+    EXPECT_EQ(clients_[0].tally.refused, 1) << after_ms;
   }
 }
 
@@ -415,11 +451,14 @@ TEST_F(AdmissionTest, PingsShowALongerRouteButNotTheWindowsOwnQueue) {
   EXPECT_GE(range_->least, delay_);
 }
 
-TEST_F(AdmissionTest, AWriteThatWouldMissItsDeadlineIsRefusedAtOnce) {
-  clients_ = {{.per_second = 1000}};
-  Run(3 * kSecond);
-  Send(0);
-  EXPECT_EQ(nodes_[0].TakeRefused().size(), 1u);
+TEST_F(AdmissionTest,
+       UnderLastingOverloadAWriteIsRefusedLongBeforeItsDeadline) {
+  for (const int per_second : {300, 1'000}) {
+    clients_ = {{.per_second = per_second}};
+    Run(30 * kSecond);
+    EXPECT_LE(nodes_[0].queued_writes(),
+              static_cast<size_t>(per_second * (kTimeout / 4) / kSecond) + 1);
+  }
 }
 
 TEST_F(AdmissionTest, ABulkLoadSeesNoErrorIfItMeetsItsDeadlineOrHasNone) {

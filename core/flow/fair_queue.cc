@@ -16,12 +16,6 @@ size_t FairQueue::BytesOf(uint64_t connection) const {
   return found == connections_.end() ? 0 : found->second.bytes;
 }
 
-size_t FairQueue::BytesAhead(uint64_t connection, size_t bytes) const {
-  const size_t own = BytesOf(connection);
-  const size_t others = connections_.size() - (own > 0 ? 1 : 0);
-  return std::min(bytes_, own + (own + bytes) * others);
-}
-
 const WaitingWrite& FairQueue::Next() const {
   const WaitingWrite& oldest = *FirstOf(by_age_.front());
   return overtaking_bytes_ >= 2 * oldest.bytes

@@ -45,8 +45,6 @@ class FairQueue {
   size_t size() const { return writes_.size(); }
   size_t bytes() const { return bytes_; }
   size_t BytesOf(uint64_t connection) const;
-  // About how much would leave before a new write of this size, if no other connection joins.
-  size_t BytesAhead(uint64_t connection, size_t bytes) const;
   bool Contains(const WriteId& id) const { return writes_.contains(id); }
 
   // The write whose turn it is. Requires !empty().
