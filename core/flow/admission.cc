@@ -140,10 +140,16 @@ void Admission::Refuse(const WaitingWrite& write, const absl::Status& why) {
 
 void Admission::Shed(Lane& lane, const WaitingWrite& write, Time now) {
   if (!pause_.ok()) return Refuse(write, pause_);
+  if (&lane == &ordinary_ && write.space_cost > space_.lone_max) {
+    return Refuse(
+        write,
+        absl::UnavailableError(
+            "the disk is full: writes resume when a snapshot has freed space"));
+  }
   ++refusals_;
   shedding_until_ = overloaded_until_;
   // A shorter backlog may still clear by itself.
-  if (now - 2 * request_timeout_ >= backlog_since_)
+  if (now - 2 * std::max(request_timeout_, TimeoutOf(write)) >= backlog_since_)
     lane.queue.Mark(write.connection);
   const bool is_stalled =
       progress_at_ <= write.request.came && now > write.request.came;
@@ -274,6 +280,10 @@ void Admission::Serve(Lane& lane, Time now) {
 std::vector<Request> Admission::TakeAdmitted(Time now,
                                              const ReplicaState& replica) {
   window_.SetCluster(replica.baseline, replica.members);
+  // Writes wait for a snapshot that makes room, however long it is, while it is being written.
+  if (replica.space.log_position != space_.log_position &&
+      (!pause_.ok() || space_.lone_max != UINT64_MAX))
+    progress_at_ = now;
   space_ = replica.space;
   // The round ends only here, so that it includes the rest of the timed write's batch.
   if (timed_.has_value() && timed_->is_answered) {

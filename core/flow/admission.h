@@ -60,7 +60,9 @@ class Admission {
   // For the Sender::space_cost of the ordinary writes in flight, and of one that is alone.
   struct SpaceLimits {
     uint64_t all_max = UINT64_MAX;
-    uint64_t lone_max = UINT64_MAX;
+    uint64_t lone_max =
+        UINT64_MAX;  // Lower only while space is being reclaimed.
+    uint64_t log_position = 0;
   };
   struct ReplicaState {
     bool has_writes = false;  // MemoryUse::waiting_writes is not 0.

@@ -348,6 +348,29 @@ TEST_F(AdmissionTest, WritesWaitForDiskSpaceButUrgentOnesDoNot) {
   EXPECT_EQ(admitted(350, 1'000), 2u);
 }
 
+TEST_F(AdmissionTest, WritesWaitForASnapshotWhileItIsBeingWritten) {
+  Admission& node = nodes_[0];
+  clients_ = {{.sender = {.space_cost = 100}}};
+  for (const bool is_paused : {false, true}) {
+    node.set_pause(is_paused ? absl::UnavailableError("the disk is full")
+                             : absl::OkStatus());
+    Admission::SpaceLimits space{.lone_max = is_paused ? UINT64_MAX : 99};
+    node.TakeAdmitted(now_, {.space = space});
+    Send(0);
+    for (int i = 0; i < 10; ++i) {
+      now_ = now_ + kTimeout / 2;
+      ++space.log_position;
+      EXPECT_TRUE(node.TakeAdmitted(now_, {.space = space}).empty());
+      EXPECT_TRUE(node.TakeRefused().empty());
+    }
+    now_ = now_ + kTimeout;
+    node.TakeAdmitted(now_, {.space = space});
+    const std::vector<Reply> refused = node.TakeRefused();
+    ASSERT_EQ(refused.size(), 1u);
+    EXPECT_TRUE(absl::IsUnavailable(refused[0].status));
+  }
+}
+
 TEST_F(AdmissionTest, ADistantNodeDoesNotCrowdOutANearOne) {
   detour_ = 400 * kMillisecond;
   clients_ = {{.per_second = 400}, {.node = 1, .per_second = 20}};

@@ -273,7 +273,8 @@ void ClientBackend::AdmitWrites() {
            now, {HasWritesUnderWay(),
                  replica.Members().size(),
                  baseline,
-                 {budget.InFlightCostMax(members), budget.LoneCostMax()}})) {
+                 {budget.InFlightCostMax(members), budget.LoneCostMax(),
+                  local_.driver().log().position()}})) {
     if (absl::Status disks = local_.memory().CheckDisks(write.command);
         !disks.ok()) {
       Refuse(write.client, write.request, std::move(disks));
