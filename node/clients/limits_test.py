@@ -187,9 +187,7 @@ def add_test(name, interface, make, answer):
         self.assertRegex(getattr(self.node, interface)(request), answer)
         if name in BEYOND:
             size = len(request if interface == 'redis' else request[1])
-            # In JSON the first 100,000 fields are parsed.
-            fixed = (12 if interface == 'json' else 4) * MIB
-            self.assertLess(self.node.peak() - before, 3 * size + fixed)
+            self.assertLess(self.node.peak() - before, 3 * size + 4 * MIB)
     setattr(LimitsTest, f'test_{"beyond" if name in BEYOND else "within"}_{name}', test)
 
 

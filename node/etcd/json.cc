@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -30,108 +29,11 @@ namespace {
 using Field = google::protobuf::FieldDescriptor;
 using Proto = google::protobuf::Message;
 
-// RapidJSON's own document has no bound on depth or size.
+// A value as the parser reports it. The items of an array or an object follow.
 struct Json {
-  enum class Kind : uint8_t {
-    kNull,
-    kFalse,
-    kTrue,
-    kNumber,
-    kString,
-    kArray,
-    kObject
-  };
-
-  Kind kind = Kind::kNull;
-  std::string text;                // Of a number or a string.
-  std::vector<Json> items;         // Of an array or an object.
-  std::vector<std::string> names;  // Of an object's items.
+  rapidjson::Type type;
+  absl::string_view text;  // Of a number or a string.
 };
-
-// Builds a Json from what the parser finds, one after the other.
-class Builder {
- public:
-  explicit Builder(Json* root) : root_(*root) {}
-
-  // Why it wanted no more.
-  const std::string& wrong() const { return wrong_; }
-
-  bool Null() { return Add(Json::Kind::kNull); }
-  bool Bool(bool value) {
-    return Add(value ? Json::Kind::kTrue : Json::Kind::kFalse);
-  }
-  bool RawNumber(const char* text, size_t size, bool) {
-    return Add(Json::Kind::kNumber, {text, size});
-  }
-  bool String(const char* text, size_t size, bool) {
-    return Add(Json::Kind::kString, {text, size});
-  }
-  bool Key(const char* text, size_t size, bool) {
-    open_.back()->names.emplace_back(text, size);
-    return true;
-  }
-  bool StartObject() { return Open(Json::Kind::kObject); }
-  bool EndObject(size_t) { return Close(); }
-  bool StartArray() { return Open(Json::Kind::kArray); }
-  bool EndArray(size_t) { return Close(); }
-
-  // Numbers come as they are written.
-  bool Int(int) { return false; }
-  bool Uint(unsigned) { return false; }
-  bool Int64(int64_t) { return false; }
-  bool Uint64(uint64_t) { return false; }
-  bool Double(double) { return false; }
-
- private:
-  bool Add(Json::Kind kind, absl::string_view text = "") {
-    if (++values_ > kJsonValuesMax) {
-      wrong_ = absl::StrCat("more than ", kJsonValuesMax, " values");
-      return false;
-    }
-    last_ = open_.empty() ? &root_ : &open_.back()->items.emplace_back();
-    last_->kind = kind;
-    last_->text = std::string(text);
-    return true;
-  }
-  bool Open(Json::Kind kind) {
-    if (!Add(kind)) return false;
-    open_.push_back(last_);
-    if (open_.size() <= kJsonDepthMax) return true;
-    wrong_ = absl::StrCat("more than ", kJsonDepthMax, " levels");
-    return false;
-  }
-  bool Close() {
-    open_.pop_back();
-    return true;
-  }
-
-  Json& root_;
-  Json* last_ = nullptr;
-  // What items are added to goes on to grow only when all within it is closed.
-  std::vector<Json*> open_;
-  size_t values_ = 0;
-  std::string wrong_;
-};
-
-absl::StatusOr<Json> ParseJson(absl::string_view text) {
-  constexpr unsigned kFlags =
-      rapidjson::kParseIterativeFlag | rapidjson::kParseNumbersAsStringsFlag;
-  Json json;
-  Builder builder(&json);
-  rapidjson::MemoryStream bytes(text.data(), text.size());
-  // It skips a byte-order mark.
-  rapidjson::EncodedInputStream<rapidjson::UTF8<>, rapidjson::MemoryStream>
-      input(bytes);
-  rapidjson::Reader reader;
-  const rapidjson::ParseResult result = reader.Parse<kFlags>(input, builder);
-  // It takes a zero byte for the end.
-  if (!result.IsError() && bytes.Tell() == text.size()) return json;
-  return absl::InvalidArgumentError(absl::StrCat(
-      "the body is invalid or unsupported JSON, at byte ", bytes.Tell(), " of ",
-      text.size(), ": ",
-      builder.wrong().empty() ? rapidjson::GetParseError_En(result.Code())
-                              : builder.wrong()));
-}
 
 template <typename Integer>
 bool ReadInteger(const Json& json, Integer& number) {
@@ -149,7 +51,7 @@ std::string ReadEnum(const Json& json, const Field& field, Proto& to) {
   const auto& type = *field.enum_type();
   int number = 0;
   // Unknown numbers pass, as they do by gRPC.
-  if (const auto* named = type.FindValueByName(json.text)) {
+  if (const auto* named = type.FindValueByName(std::string(json.text))) {
     number = named->number();
   } else if (!ReadInteger(json, number)) {
     std::string wrong = "not one of";
@@ -166,10 +68,10 @@ std::string ReadEnum(const Json& json, const Field& field, Proto& to) {
 }
 
 std::string ReadString(const Json& json, const Field& field, Proto& to) {
-  if (json.kind != Json::Kind::kString) return "not a string";
+  if (json.type != rapidjson::kStringType) return "not a string";
   std::string value;
   if (field.type() == Field::TYPE_STRING) {
-    value = json.text;
+    value = std::string(json.text);
   } else if (absl::StrContains(json.text, ' ') ||  // The decoder would skip it.
              (!absl::Base64Unescape(json.text, &value) &&
               !absl::WebSafeBase64Unescape(json.text, &value))) {
@@ -188,8 +90,8 @@ std::string ReadScalar(const Json& json, const Field& field, Proto& to) {
   if (field.cpp_type() == Field::CPPTYPE_STRING)
     return ReadString(json, field, to);
   if (field.cpp_type() == Field::CPPTYPE_BOOL) {
-    bool flag = json.kind == Json::Kind::kTrue;
-    if (!flag && json.kind != Json::Kind::kFalse &&
+    bool flag = json.type == rapidjson::kTrueType;
+    if (!flag && json.type != rapidjson::kFalseType &&
         !absl::SimpleAtob(json.text, &flag))
       return "neither true nor false";
     to.GetReflection()->SetBool(&to, &field, flag);
@@ -205,7 +107,7 @@ std::string ReadScalar(const Json& json, const Field& field, Proto& to) {
   return "";
 }
 
-const Field* FieldNamed(const Proto& message, const std::string& name) {
+const Field* FieldNamed(const Proto& message, absl::string_view name) {
   const auto& type = *message.GetDescriptor();
   for (int i = 0; i < type.field_count(); ++i) {
     const Field* const field = type.field(i);
@@ -214,50 +116,105 @@ const Field* FieldNamed(const Proto& message, const std::string& name) {
   return nullptr;
 }
 
-absl::Status ReadObject(const Json& json, const std::string& prefix, Proto& to);
+// Fills a message while the parser runs, so that no document is built in between.
+class Filler : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, Filler> {
+ public:
+  explicit Filler(Proto* root) : root_(root) {}
 
-absl::Status ReadValue(const Json& json, const Field& field,
-                       const std::string& path, Proto& to) {
-  std::string wrong = "not an object: {…}";
-  if (field.cpp_type() != Field::CPPTYPE_MESSAGE) {
-    wrong = ReadScalar(json, field, to);
-  } else if (json.kind == Json::Kind::kObject) {
-    const auto& reflection = *to.GetReflection();
-    return ReadObject(json, path + ".",
-                      field.is_repeated()
-                          ? *reflection.AddMessage(&to, &field)
-                          : *reflection.MutableMessage(&to, &field));
+  bool has_object() const { return root_ == nullptr; }
+  // Why it has stopped the parser.
+  const std::string& wrong() const { return wrong_; }
+
+  bool Null() { return Add({rapidjson::kNullType}); }
+  bool Bool(bool value) {
+    return Add({value ? rapidjson::kTrueType : rapidjson::kFalseType});
   }
-  if (wrong.empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("`", path, "` is ", wrong));
-}
+  bool RawNumber(const char* text, size_t size, bool) {
+    return Add({rapidjson::kNumberType, {text, size}});
+  }
+  bool String(const char* text, size_t size, bool) {
+    return Add({rapidjson::kStringType, {text, size}});
+  }
+  bool Key(const char* text, size_t size, bool) {
+    Level& level = open_.back();
+    if (level.message != nullptr)
+      level.field = FieldNamed(*level.message, {text, size});
+    return true;
+  }
+  bool StartObject() { return Add({rapidjson::kObjectType}); }
+  bool StartArray() { return Add({rapidjson::kArrayType}); }
+  bool EndArray(size_t) { return EndObject(0); }
+  bool EndObject(size_t) {
+    open_.pop_back();
+    return true;
+  }
 
-absl::Status ReadObject(const Json& json, const std::string& prefix,
-                        Proto& to) {
-  absl::Status status;
-  for (size_t i = 0; i < json.names.size() && status.ok(); ++i) {
-    const Field* const field = FieldNamed(to, json.names[i]);
-    const Json& value = json.items[i];
-    if (field == nullptr || value.kind == Json::Kind::kNull) continue;
-    const std::string path = prefix + field->name();
-    if (const auto* oneof = field->containing_oneof();
-        oneof != nullptr && to.GetReflection()->HasOneof(to, oneof)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "`", path, "` excludes `",
-          to.GetReflection()->GetOneofFieldDescriptor(to, oneof)->name(),
+ private:
+  // An open object or array. Within an unknown field it has no message.
+  struct Level {
+    Proto* message = nullptr;
+    const Field* field = nullptr;  // Which the next value is for.
+    bool is_array = false;
+    size_t items = 0;
+  };
+
+  bool Stop(std::string why) {
+    wrong_ = std::move(why);
+    return false;
+  }
+  bool Refuse(absl::string_view what) {
+    std::string path;
+    for (const Level& level : open_) {
+      path += level.is_array ? absl::StrCat("[", level.items - 1, "]")
+                             : absl::StrCat(".", level.field->name());
+    }
+    return Stop(absl::StrCat("`", path.substr(1), "` ", what));
+  }
+  bool Open(Level level) {
+    open_.push_back(level);
+    return open_.size() <= kJsonDepthMax ||
+           Stop(absl::StrCat("the body has more than ", kJsonDepthMax,
+                             " levels"));
+  }
+  bool Add(const Json& json) {
+    if (++values_ > kJsonValuesMax)
+      return Stop(
+          absl::StrCat("the body has more than ", kJsonValuesMax, " values"));
+    const bool is_object = json.type == rapidjson::kObjectType;
+    const bool is_array = json.type == rapidjson::kArrayType;
+    if (open_.empty() && is_object)
+      return Open({std::exchange(root_, nullptr)});
+    if (open_.empty() || open_.back().field == nullptr)
+      return !(is_object || is_array) || Open({});
+    Level& level = open_.back();
+    Proto& to = *level.message;
+    const Field& field = *level.field;
+    const auto& reflection = *to.GetReflection();
+    ++level.items;
+    if (!level.is_array) {
+      if (json.type == rapidjson::kNullType) return true;
+      if (is_array && field.is_repeated()) return Open({&to, &field, true});
+    }
+    if (const auto* oneof = field.containing_oneof();
+        oneof != nullptr && reflection.HasOneof(to, oneof)) {
+      return Refuse(absl::StrCat(
+          "excludes `", reflection.GetOneofFieldDescriptor(to, oneof)->name(),
           "`: set only one of them"));
     }
-    if (!field->is_repeated() || value.kind != Json::Kind::kArray) {
-      status = ReadValue(value, *field, path, to);
-      continue;
+    if (field.cpp_type() != Field::CPPTYPE_MESSAGE) {
+      const std::string wrong = ReadScalar(json, field, to);
+      return wrong.empty() || Refuse("is " + wrong);
     }
-    for (size_t j = 0; j < value.items.size() && status.ok(); ++j) {
-      status = ReadValue(value.items[j], *field,
-                         absl::StrCat(path, "[", j, "]"), to);
-    }
+    if (!is_object) return Refuse("is not an object: {…}");
+    return Open({field.is_repeated() ? reflection.AddMessage(&to, &field)
+                                     : reflection.MutableMessage(&to, &field)});
   }
-  return status;
-}
+
+  Proto* root_;  // Null once it is open.
+  std::vector<Level> open_;
+  size_t values_ = 0;
+  std::string wrong_;
+};
 
 // An output stream for RapidJSON.
 struct StringSink {
@@ -357,11 +314,26 @@ class Printer {
 }  // namespace
 
 absl::Status FromJson(absl::string_view text, Proto& message) {
-  const absl::StatusOr<Json> json = ParseJson(text);
-  if (!json.ok()) return json.status();
-  if (json->kind != Json::Kind::kObject)
-    return absl::InvalidArgumentError("the body is not a JSON object: {…}");
-  return ReadObject(*json, "", message);
+  constexpr unsigned kFlags =
+      rapidjson::kParseIterativeFlag | rapidjson::kParseNumbersAsStringsFlag;
+  rapidjson::MemoryStream bytes(text.data(), text.size());
+  // It skips a byte-order mark.
+  rapidjson::EncodedInputStream<rapidjson::UTF8<>, rapidjson::MemoryStream>
+      input(bytes);
+  Filler filler(&message);
+  const rapidjson::ParseResult result =
+      rapidjson::Reader().Parse<kFlags>(input, filler);
+  // It takes a zero byte for the end.
+  if (!result.IsError() && bytes.Tell() == text.size()) {
+    return filler.has_object() ? absl::OkStatus()
+                               : absl::InvalidArgumentError(
+                                     "the body is not a JSON object: {…}");
+  }
+  if (!filler.wrong().empty())
+    return absl::InvalidArgumentError(filler.wrong());
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the body is invalid or unsupported JSON, at byte ", bytes.Tell(), " of ",
+      text.size(), ": ", rapidjson::GetParseError_En(result.Code())));
 }
 
 std::string ToJson(const Proto& message) {
