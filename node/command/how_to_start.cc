@@ -3,7 +3,6 @@
 #include <cstdlib>
 #include <fstream>
 #include <set>
-#include <sstream>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -13,6 +12,7 @@
 #include "node/command/child_process.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/config/key_file.h"
 #include "node/config/manifests.h"
 #include "node/members/cluster_directory.h"
 #include "node/members/members_file.h"
@@ -25,10 +25,9 @@ namespace {
 // machine are linked there. Empty if there are none.
 std::string HowToLinkCertificates(const std::string& config_path,
                                   const std::string& host) {
-  std::stringstream text;
-  text << std::ifstream(config_path, std::ios::binary).rdbuf();
   const NodeConfig config =
-      ParseNodeConfig(text.str(), config_path).value_or(NodeConfig());
+      ParseNodeConfig(ContentsOf(config_path), config_path)
+          .value_or(NodeConfig());
   std::string files;
   for (const std::string& file :
        std::set{config.client_certificate_file(), config.client_key_file(),

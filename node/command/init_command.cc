@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstdio>
-#include <fstream>
 #include <optional>
 #include <set>
-#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -223,11 +221,9 @@ absl::Status WriteCa(const NodeGroup& group, const std::string& dir,
   if (!group.tls_files.certificate.empty()) {
     if (group.tls_files.client_ca.empty()) return absl::OkStatus();
     // With etcd, one CA usually signs for both servers and clients.
-    std::stringstream pem;
-    pem << std::ifstream(group.tls_files.client_ca).rdbuf();
-    return files.Write(
-        bundle, pem.str(),
-        /*is_secret=*/absl::StrContains(pem.str(), "PRIVATE KEY"));
+    const std::string pem = ContentsOf(group.tls_files.client_ca);
+    return files.Write(bundle, pem,
+                       /*is_secret=*/absl::StrContains(pem, "PRIVATE KEY"));
   }
   const absl::StatusOr<ClusterCa> ca = ClusterCa::Generate();
   if (!ca.ok()) return ca.status();

@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <string>
 #include <system_error>
@@ -18,6 +17,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "core/log/log_recovery.h"
+#include "node/config/key_file.h"
 #include "node/log/directory.h"
 
 namespace distdb {
@@ -26,11 +26,6 @@ namespace {
 // When it did so last, in seconds, for the process that comes then.
 constexpr char kDoneAt[] = "DISTDB_STARTED_AGAIN_AT";
 constexpr int64_t kMomentSeconds = 30;
-
-std::string ReadAll(const char* path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
 
 }  // namespace
 
@@ -46,7 +41,7 @@ absl::Status StartAgain() {
   setenv(kDoneAt, absl::StrCat(now).c_str(), /*overwrite=*/1);
   // Each argument ends with a zero byte.
   std::vector<std::string> arguments =
-      absl::StrSplit(ReadAll("/proc/self/cmdline"), '\0');
+      absl::StrSplit(ContentsOf("/proc/self/cmdline"), '\0');
   arguments.pop_back();
   std::vector<char*> words;
   for (std::string& argument : arguments) words.push_back(argument.data());

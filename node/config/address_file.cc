@@ -1,12 +1,10 @@
 #include "node/config/address_file.h"
 
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstdint>
-#include <cstdio>
 #include <filesystem>
 #include <string>
 #include <utility>
@@ -24,7 +22,7 @@
 #include "node/config/address_file.pb.h"
 #include "node/config/config.h"
 #include "node/config/config.pb.h"
-#include "node/config/write_whole.h"
+#include "node/config/key_file.h"
 
 namespace distdb {
 namespace {
@@ -36,10 +34,6 @@ std::string EncodeEnd(const std::string& digest) {
   AddressFileEnd end;
   if (!digest.empty()) end.set_configured(digest);
   return end.SerializeAsString();
-}
-
-absl::Status FileError(const std::string& path, int error) {
-  return absl::ErrnoToStatus(error, path);  // Adds what it means.
 }
 
 }  // namespace
@@ -71,10 +65,10 @@ absl::StatusOr<std::vector<std::string>> ReadAddressFile(
     const std::string& path, const std::string& digest) {
   const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (!file.is_open() && errno == ENOENT) return std::vector<std::string>();
-  if (!file.is_open()) return FileError(path, errno);
+  if (!file.is_open()) return absl::ErrnoToStatus(errno, path);
   std::string bytes(kRecordsFrameBytesMax + kEndBytesMax + 1, '\0');
   const ssize_t size = read(file.get(), bytes.data(), bytes.size());
-  if (size < 0) return FileError(path, errno);
+  if (size < 0) return absl::ErrnoToStatus(errno, path);
   bytes.resize(static_cast<size_t>(size));
   AddressFileEnd end;
   std::string configured;
@@ -96,18 +90,9 @@ absl::StatusOr<std::vector<std::string>> ReadAddressFile(
 absl::Status WriteAddressFile(const std::string& path,
                               const std::vector<std::string>& records,
                               const std::string& digest) {
-  const std::string draft = path + ".new";
-  const std::string bytes =
-      EncodeFrame(AddressRecords{records}) + EncodeEnd(digest);
-  UniqueFd file(open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC,
-                     S_IRUSR | S_IWUSR));
-  if (!file.is_open()) return FileError(draft, errno);
-  if (!WriteWhole(file, bytes)) return FileError(draft, errno);
-  file.Close();
-  if (std::rename(draft.c_str(), path.c_str()) != 0) {
-    return FileError(path, errno);
-  }
-  return absl::OkStatus();
+  return ReplaceFile(path,
+                     EncodeFrame(AddressRecords{records}) + EncodeEnd(digest),
+                     {.is_durable = false});
 }
 
 }  // namespace distdb

@@ -41,13 +41,6 @@ std::vector<std::string> HostsToCertify(const NodeConfig& config) {
   return {hosts.begin(), hosts.end()};
 }
 
-// Empty if it cannot be read.
-std::string ContentsOf(const std::string& path) {
-  std::stringstream bytes;
-  bytes << std::ifstream(path, std::ios::binary).rdbuf();
-  return bytes.str();
-}
-
 // `text` with the two fields of `config` at its end, in place of any lines that set them.
 std::string WithCertificates(const std::string& text,
                              const NodeConfig& config) {

@@ -8,6 +8,8 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 #include <string>
 #include <system_error>
 
@@ -17,7 +19,6 @@
 #include "absl/strings/str_format.h"
 #include "net/tls/keys.h"
 #include "net/unique_fd.h"
-#include "node/config/write_whole.h"
 
 namespace distdb {
 namespace {
@@ -87,6 +88,22 @@ absl::Status WriteNewFile(const std::string& path, const std::string& text,
 
 }  // namespace
 
+std::string ContentsOf(const std::string& path) {
+  std::stringstream bytes;
+  bytes << std::ifstream(path, std::ios::binary).rdbuf();
+  return bytes.str();
+}
+
+bool WriteWhole(const UniqueFd& file, absl::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t written = write(file.get(), bytes.data(), bytes.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written < 0) return false;
+    bytes.remove_prefix(static_cast<size_t>(written));
+  }
+  return true;
+}
+
 absl::StatusOr<std::string> ReadPrivateFile(const std::string& path,
                                             absl::string_view remedy) {
   const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
@@ -127,6 +144,26 @@ absl::Status WriteSecretFile(const std::string& path, const std::string& text) {
 absl::Status WriteOpenFile(const std::string& path, const std::string& text) {
   return WriteNewFile(
       path, text, S_IRUSR | S_IWUSR | S_IRGRP | S_IWGRP | S_IROTH | S_IWOTH);
+}
+
+absl::Status ReplaceFile(const std::string& path, const std::string& text,
+                         const Replacement& how) {
+  const std::string draft = path + how.draft_suffix;
+  unlink(draft.c_str());  // One that a crash has left may have another mode.
+  const UniqueFd file(
+      open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, how.mode));
+  if (!file.is_open() || !WriteWhole(file, text) ||
+      (how.is_durable && fsync(file.get()) != 0) ||
+      std::rename(draft.c_str(), path.c_str()) != 0) {
+    const int error = errno;
+    unlink(draft.c_str());
+    return absl::UnavailableError(
+        absl::StrCat("cannot write ", path, ": ", std::strerror(error)));
+  }
+  if (!how.is_durable) return absl::OkStatus();
+  const absl::Status synced =
+      SyncDirectory(std::filesystem::path(path).replace_filename("."));
+  return synced.ok() ? synced : absl::UnavailableError(synced.message());
 }
 
 absl::Status ReplaceFileKeepingMode(const std::string& path,

@@ -1,8 +1,12 @@
-// A private key in its file: readable by its owner and at most its group, or not used.
+// Small files that are read and written whole, above all private keys.
+//
+// A key's file is readable by its owner and at most its group, or not used.
 // A Kubernetes Secret belongs to root, and is shared with the pod's user through the group.
 
 #ifndef DISTDB_NODE_CONFIG_KEY_FILE_H_
 #define DISTDB_NODE_CONFIG_KEY_FILE_H_
+
+#include <sys/types.h>
 
 #include <string>
 
@@ -10,8 +14,14 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "net/tls/keys.h"
+#include "net/unique_fd.h"
 
 namespace distdb {
+
+// Empty if it cannot be read.
+std::string ContentsOf(const std::string& path);
+// If it returns false, errno has the cause.
+bool WriteWhole(const UniqueFd& file, absl::string_view bytes);
 
 // Errors are one line that names the file and the mend: NotFound,
 // PermissionDenied when others can read it, InvalidArgument when it holds no
@@ -31,6 +41,14 @@ absl::Status WriteKeyFile(const std::string& path, const PrivateKey& key);
 absl::Status WriteSecretFile(const std::string& path, const std::string& text);
 // The same with what is no secret: others may read it, if the umask lets them.
 absl::Status WriteOpenFile(const std::string& path, const std::string& text);
+struct Replacement {
+  bool is_durable = true;
+  mode_t mode = 0600;
+  std::string draft_suffix = ".new";
+};
+// Creates or replaces the file atomically.
+absl::Status ReplaceFile(const std::string& path, const std::string& text,
+                         const Replacement& how = {});
 // Replaces the contents of an existing file atomically, also through a link. It keeps its owner, if
 // the caller may set that.
 absl::Status ReplaceFileKeepingMode(const std::string& path,

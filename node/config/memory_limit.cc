@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <fstream>
 #include <limits>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -18,6 +17,7 @@
 #include "absl/strings/string_view.h"
 #include "net/socket.h"
 #include "node/config/config.h"
+#include "node/config/key_file.h"
 
 namespace distdb {
 namespace {
@@ -28,12 +28,6 @@ constexpr uint64_t kNoLimit = std::numeric_limits<uint64_t>::max();
 uint64_t ReadLimit(const std::string& path) {
   uint64_t bytes = 0;
   return std::ifstream(path) >> bytes ? bytes : kNoLimit;
-}
-
-std::string ReadAll(const std::string& path) {
-  std::stringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
 }
 
 uint64_t Limit(int resource) {
@@ -67,7 +61,7 @@ uint64_t MachineMemory() {
   const auto page_bytes = static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
   return std::min(
       {static_cast<uint64_t>(sysconf(_SC_PHYS_PAGES)) * page_bytes,
-       LimitOfGroups(ReadAll("/proc/self/cgroup"), "/sys/fs/cgroup"),
+       LimitOfGroups(ContentsOf("/proc/self/cgroup"), "/sys/fs/cgroup"),
        AddressesLeft(page_bytes), Limit(RLIMIT_DATA)});
 }
 

@@ -13,7 +13,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -37,6 +36,7 @@
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/config.pb.h"
+#include "node/config/key_file.h"
 #include "node/config/roster.h"
 #include "node/demo/port_reservation.h"
 #include "node/members/added_node.h"
@@ -365,9 +365,8 @@ absl::Status LocalCluster::PlanNode(int id) {
     reservations_.push_back(*std::move(reserved));
   }
   const std::string path = DraftedConfig(dir_, id);
-  std::stringstream text;
-  text << std::ifstream(path).rdbuf();
-  std::ofstream(path) << absl::StrReplaceAll(text.str(), moved);
+  const std::string text = ContentsOf(path);
+  std::ofstream(path) << absl::StrReplaceAll(text, moved);
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(path);
   if (config.ok()) NoteNode(id, *config);
   return config.status();

@@ -18,6 +18,7 @@
 #include "net/socket.h"
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
+#include "node/config/key_file.h"
 #include "node/config/manifests.h"
 #include "node/config/roster.h"
 #include "node/members/added_node.h"
@@ -207,8 +208,7 @@ bool BeginLeaving(const std::string& dir, uint32_t id) {
   const absl::StatusOr<NodeConfig> config = LoadNodeConfig(ConfigPath(dir, id));
   if (!config.ok() || IsLeaving(dir, *config)) return false;
   // If the directory cannot be written, the command warns of that as it records the members.
-  ReplaceFileDurably(LeavingPath(dir, id),
-                     FindMember(*config, id).public_key() + "\n")
+  ReplaceFile(LeavingPath(dir, id), FindMember(*config, id).public_key() + "\n")
       .IgnoreError();
   return true;
 }

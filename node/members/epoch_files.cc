@@ -5,9 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <filesystem>
-#include <fstream>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <system_error>
 #include <vector>
@@ -17,6 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "core/little_endian.h"
 #include "core/log/crc32c.h"
+#include "node/config/key_file.h"
 #include "node/log/directory.h"
 #include "node/members/members_file.h"
 
@@ -75,9 +74,7 @@ absl::StatusOr<epoch::DurableState> ReadEpochState(const std::string& data_dir,
     if (errno == ENOENT) return epoch::DurableState();
     return absl::ErrnoToStatus(errno, "cannot read " + path);
   }
-  std::stringstream file;
-  file << std::ifstream(path, std::ios::binary).rdbuf();
-  const std::string bytes = file.str();
+  const std::string bytes = ContentsOf(path);
   std::optional<epoch::DurableState> state;
   if (bytes.size() > sizeof(uint32_t)) {
     const absl::string_view body =
@@ -104,7 +101,7 @@ absl::Status WriteEpochState(const std::string& data_dir,
                              const epoch::DurableState& state) {
   std::string bytes = epoch::Encode(state);
   AppendU32(bytes, Crc32c(bytes));
-  return ReplaceFileDurably(data_dir + kEpochState, bytes);
+  return ReplaceFile(data_dir + kEpochState, bytes);
 }
 
 absl::StatusOr<std::string> BeginNextLog(const std::string& data_dir,

@@ -1,6 +1,5 @@
 #include "node/members/members_file.h"
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -8,9 +7,7 @@
 #include <cstdint>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -35,9 +32,8 @@
 #include "net/codec/textproto.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
-#include "net/unique_fd.h"
+#include "node/config/key_file.h"
 #include "node/config/roster.h"
-#include "node/config/write_whole.h"
 
 namespace distdb {
 namespace {
@@ -50,18 +46,6 @@ constexpr absl::string_view kSwitchComment = "signed change: ";
 constexpr absl::string_view kUnnumberedHeadings[] = {
     "who belongs to the cluster, for a start without a log.",
     "what this node knows of the members, for its next start."};
-
-bool SyncPath(const std::string& path) {
-  const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  // EINVAL: the file system cannot sync a directory.
-  return file.is_open() && (fsync(file.get()) == 0 || errno == EINVAL);
-}
-
-std::string TextIn(const std::string& path) {
-  std::stringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
-}
 
 bool IsConfirmedMembers(const std::string& path) {
   return std::filesystem::path(path).filename() == kConfirmedMembers;
@@ -77,38 +61,15 @@ std::string MembersFileText(uint64_t cluster_id,
   return text;
 }
 
-bool WriteDraft(const std::string& path, const std::string& text, mode_t mode) {
-  const UniqueFd file(
-      open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
-  return file.is_open() && WriteWhole(file, text);
-}
-
-absl::Status ReplaceFile(const std::string& path, const std::string& text,
-                         bool is_durable, mode_t mode) {
-  // A data directory is locked, but several commands may run in a cluster directory.
-  const std::string draft = IsConfirmedMembers(path)
-                                ? absl::StrCat(path, ".new-", getpid())
-                                : path + ".new";
-  unlink(draft.c_str());  // One that a crash has left may have another mode.
-  const bool is_written = WriteDraft(draft, text, mode);
-  std::error_code error;
-  if (is_written && (!is_durable || SyncPath(draft))) {
-    std::filesystem::rename(draft, path, error);
-    const std::string folder = std::filesystem::path(path).parent_path();
-    if (!error && (!is_durable || SyncPath(folder.empty() ? "." : folder)))
-      return absl::OkStatus();
-  }
-  const std::string cause = error ? error.message() : std::strerror(errno);
-  std::filesystem::remove(draft, error);
-  return absl::UnavailableError(
-      absl::StrCat("cannot write ", path, ": ", cause));
-}
-
 absl::Status ReplaceMembersFile(const std::string& path,
                                 const std::string& text, bool is_durable) {
   // Peers can cause calls, and a sync holds up the event loop.
-  return TextIn(path) == text ? absl::OkStatus()
-                              : ReplaceFile(path, text, is_durable, 0666);
+  if (ContentsOf(path) == text) return absl::OkStatus();
+  // A data directory is locked, but several commands may run in a cluster directory.
+  return ReplaceFile(
+      path, text,
+      {is_durable, 0666,
+       IsConfirmedMembers(path) ? absl::StrCat(".new-", getpid()) : ".new"});
 }
 
 // Unlike protobuf's own parser, it logs no errors.
@@ -234,7 +195,7 @@ absl::StatusOr<SavedRoster> ReadRoster(const std::string& path,
         absl::StrCat(path, ": ", std::strerror(errno),
                      "; make it readable by the user that runs distdb"));
   }
-  const std::string text = TextIn(path);
+  const std::string text = ContentsOf(path);
   NodeConfig file;
   if (!ParseMembersFile(text, file) || file.members().empty() ||
       !absl::c_all_of(file.members(), IsWellFormed))
@@ -292,13 +253,9 @@ absl::StatusOr<std::optional<epoch::Directive>> ReadLastSwitch(
   return last;
 }
 
-absl::Status ReplaceFileDurably(const std::string& path,
-                                const std::string& bytes) {
-  return ReplaceFile(path, bytes, /*is_durable=*/true, 0600);
-}
-
 bool IsCopyOfNodesFile(const std::string& path) {
-  return !absl::c_linear_search(CommentsIn(TextIn(path)), kConfirmedComment);
+  return !absl::c_linear_search(CommentsIn(ContentsOf(path)),
+                                kConfirmedComment);
 }
 
 std::string InDataDir(const NodeConfig& config, const std::string& name) {
@@ -352,7 +309,7 @@ absl::Status WriteMemberUrls(const NodeConfig& config,
 
 std::vector<Member> ReadMemberUrls(const NodeConfig& config) {
   NodeConfig file;
-  if (!ParseMembersFile(TextIn(InDataDir(config, kMemberUrls)), file) ||
+  if (!ParseMembersFile(ContentsOf(InDataDir(config, kMemberUrls)), file) ||
       file.cluster_id() != config.cluster_id())
     return {};
   return {file.members().begin(), file.members().end()};

@@ -54,10 +54,6 @@ absl::StatusOr<std::optional<epoch::Directive>> ReadLastSwitch(
 // Whether a members.current is a node's `members`, which does not say whether that node votes.
 bool IsCopyOfNodesFile(const std::string& path);
 
-// Only the owner may read the new file.
-absl::Status ReplaceFileDurably(const std::string& path,
-                                const std::string& bytes);
-
 // The path of one of the files in the node's data directory.
 std::string InDataDir(const NodeConfig& config, const std::string& name);
 // The path of the members.current that belongs to this configuration file.

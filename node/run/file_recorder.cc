@@ -22,6 +22,7 @@
 #include "core/log/log_recovery.h"
 #include "core/recording/recording_format.h"
 #include "net/event_loop.h"
+#include "node/config/key_file.h"
 #include "node/log/leftover.h"
 
 namespace distdb {
@@ -193,13 +194,8 @@ absl::Status FileRecorder::OpenNext() {
 
 absl::Status FileRecorder::Append(const UniqueFd& file,
                                   RecordingWriter& writer) {
-  absl::string_view bytes = writer.Bytes();
-  while (!bytes.empty()) {
-    const ssize_t written = write(file.get(), bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return absl::ErrnoToStatus(errno, "cannot write");
-    bytes.remove_prefix(static_cast<size_t>(written));
-  }
+  if (!WriteWhole(file, writer.Bytes()))
+    return absl::ErrnoToStatus(errno, "cannot write");
   writer.Clear();
   return absl::OkStatus();
 }

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdint>
-#include <cstdio>
 #include <cstdlib>
 #include <functional>
 #include <memory>
@@ -32,7 +31,6 @@
 #include "net/unique_fd.h"
 #include "node/config/client_users.h"
 #include "node/config/config.h"
-#include "node/config/key_file.h"
 #include "node/config/reload.h"
 #include "node/redis/subscriptions.h"
 #include "node/run/client_notices.h"
@@ -44,7 +42,6 @@
 #include "node/run/memory_care.h"
 #include "node/run/port_options.h"
 #include "node/run/ports.h"
-#include "node/run/proof_file.h"
 #include "node/run/quorum_gate.h"
 #include "node/run/vote_log.h"
 #include "node/status/status_text.h"
@@ -716,17 +713,14 @@ void Node::OnRestored() {
 void Node::OnFault(const Fault& fault) { narrator_.Proven(fault); }
 
 void Node::OnProof(NodeId accused, const Payload& proof) {
-  // The last one stays, as the number may have gone to another machine.
-  const std::string path = ProofPath(config_.data_dir(), accused);
-  std::remove(path.c_str());
-  const absl::Status saved =
-      WriteOpenFile(path, absl::StrCat(kProofMagic, proof.bytes()));
   narrator_.Error(
-      "proof",
-      absl::StrCat("node ", NumberOf(accused),
-                   " has equivocated (signed two conflicting logs); ",
-                   saved.ok() ? "`distdb verify` checks the proof in " + path
-                              : std::string(saved.message())));
+      "proof", absl::StrCat("node ", NumberOf(accused),
+                            " has equivocated (signed two conflicting logs); "
+                            "`distdb verify` checks the proof in ",
+                            ProofPath(config_.data_dir(), accused)));
+  if (!proofs_.has_value())
+    proofs_.emplace(config_.data_dir(), loop_.get(), &narrator_);
+  proofs_->Save(accused, proof);
 }
 
 void Node::OnDisk(const std::string& why) {

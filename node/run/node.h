@@ -59,6 +59,7 @@
 #include "node/run/node_options.h"
 #include "node/run/peers.h"
 #include "node/run/ports.h"
+#include "node/run/proof_file.h"
 #include "node/run/read_probe.h"
 #include "node/run/reporter.h"
 #include "node/run/request_gate.h"
@@ -200,6 +201,7 @@ class Node : private PeerObserver, private DriverHost {
   std::unique_ptr<ServiceManager> manager_;
   std::string greeting_;
   LeaderLog leader_log_;
+  std::optional<ProofFiles> proofs_;  // From the first proof on.
 
   uint64_t corrected_ = 0;  // Keys, as it was told.
   TimerId certificate_timer_;
