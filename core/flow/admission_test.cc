@@ -392,6 +392,20 @@ TEST_F(AdmissionTest, EachNodeKeepsTwoLargeWritesInFlight) {
   }
 }
 
+// Each hop takes its time for the bytes, which the baseline does not know.
+TEST_F(AdmissionTest, ALoneWriterGetsHalfOfTheCapacityOfThreeSlowHops) {
+  range_ = {kMillisecond, kMillisecond};
+  clients_ = {{.bytes = 16'000}};
+  for (const int per_second : {2, 5, 10}) {
+    const Duration per_write = kSecond / per_second / 2;
+    time_per_byte_ = per_write / 16'000;
+    delay_ = 2 * per_write;
+    clients_[0].per_second = per_second;
+    Run(60 * kSecond);
+    EXPECT_EQ(clients_[0].tally.refused, 0) << per_second;
+  }
+}
+
 TEST_F(AdmissionTest, LargeWritesOfADistantNodeDoNotGoOneByOne) {
   time_per_byte_ = 100;
   for (const int delay_ms : {600, 1'200, 1'800, 2'400}) {

@@ -68,9 +68,12 @@ size_t CongestionWindow::BytesWithin(Duration time, Round round) const {
 size_t CongestionWindow::BytesForLargeWrites(const Round& round) const {
   const Duration transfer =
       static_cast<Duration>(round.write_bytes) * time_per_byte_;
-  const Duration time =
-      std::max(allowed_, std::min(allowed_ + transfer, timeout_ / 2));
-  return std::min(2 * round.write_bytes, BytesWithin(time, round));
+  // Every node may have one write in flight, so one that writes alone may have another's too.
+  const Duration most = round.other_bytes == 0
+                            ? timeout_ / 2
+                            : std::min(allowed_ + transfer, timeout_ / 2);
+  return std::min(2 * round.write_bytes,
+                  BytesWithin(std::max(allowed_, most), round));
 }
 
 void CongestionWindow::SetBytes(size_t bytes) {
