@@ -142,6 +142,12 @@ Config CoreConfig(const NodeConfig& config, const Digester* digester) {
       std::max(core.payload_bytes_max, core.value_bytes_max + kValueBytesMax);
   core.waiting_bytes_max =
       std::max(core.waiting_bytes_max, 2 * core.payload_bytes_max);
+  // Its origins leave room in their window for the largest payload.
+  if (core.mode == Mode::kBracha) {
+    core.window_bytes_max =
+        std::max(core.window_bytes_max,
+                 core.window_bytes_max / 2 + core.payload_bytes_max);
+  }
   core.retained_bytes_max = config.retained_bytes_max();
   if (config.has_memory_max()) {
     // What is kept takes memory, too: its index, and at a start its records.

@@ -82,6 +82,16 @@ std::string WithKeys(const std::string& first, const std::string& second,
          rest;
 }
 
+TEST(ConfigTest, ABrachaOriginHasRoomForManyBatchesBesideTheLargest) {
+  NodeConfig config = ParseNodeConfig(kGood, "n").value();
+  config.set_mode(BRACHA);
+  for (size_t bytes = kValueBytesMax; bytes <= kValueBytesCeiling; bytes *= 2) {
+    config.set_value_bytes_max(bytes);
+    const Config core = CoreConfig(config, nullptr);
+    EXPECT_GE(core.window_bytes_max, core.payload_bytes_max + (8 << 20));
+  }
+}
+
 TEST(ConfigTest, WhoJoinsDoesNotVoteByItsFiles) {
   NodeConfig config;
   config.set_node_id(5);
