@@ -15,6 +15,7 @@
 #include <cstring>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "core/types.h"
 
@@ -47,6 +48,13 @@ class Digester {
   // Must depend on every bit of `id` and `payload`, and on nothing else.
   virtual Digest Compute(const InstanceId& id,
                          absl::string_view payload) const = 0;
+
+  // `trailer` gets the digest of `body`. The result is that of `body` followed by what it returns.
+  // An override can do this in one pass.
+  using Trailer = absl::FunctionRef<absl::string_view(const Digest&)>;
+  virtual Digest ComputeWithTrailer(const InstanceId& id,
+                                    absl::string_view body,
+                                    Trailer trailer) const;
 };
 
 }  // namespace distdb

@@ -204,12 +204,9 @@ class FieldReader {
   // A view into what is read.
   absl::string_view GetBytes() { return reader_.ReadBytes(reader_.ReadU32()); }
 
-  // The same, copied. Returns where the bytes are in what is read.
-  const char* GetCopy(std::string& to) {
-    const absl::string_view bytes = GetBytes();
-    to = std::string(bytes);
-    return bytes.data();
-  }
+  // See FieldInPlace.
+  bool leaves_in_place() const { return leaves_in_place_; }
+  void LeaveInPlace() { leaves_in_place_ = true; }
 
   bool ok() const { return ok_ && reader_.ok(); }
   // What was read makes no sense.
@@ -360,15 +357,19 @@ class FieldReader {
   ByteReader reader_;
   uint64_t nodes_ = kNodesMax;
   bool ok_ = true;
+  bool leaves_in_place_ = false;
 };
 
-// As archive(text). A reader also notes where it has found the bytes.
-inline void FieldWithOrigin(FieldReader& reader, std::string& text,
-                            const char*& origin) {
-  origin = reader.GetCopy(text);
+// As archive(text), but a reader that leaves bytes in place sets only `view`.
+inline void FieldInPlace(FieldReader& reader, std::string& text,
+                         absl::string_view& view) {
+  view = {};
+  if (!reader.leaves_in_place()) return reader(text);
+  view = reader.GetBytes();
 }
-void FieldWithOrigin(auto& archive, std::string& text, const char*&) {
-  archive(text);
+inline void FieldInPlace(FieldWriter& writer, std::string& text,
+                         absl::string_view& view) {
+  writer.PutBytes(view.empty() ? text : view);
 }
 
 template <typename T>

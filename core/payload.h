@@ -27,6 +27,8 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "core/digest.h"
+#include "core/types.h"
 #include "core/value.h"
 
 namespace distdb {
@@ -82,13 +84,13 @@ class Payload {
   absl::string_view bytes() const {
     if (buffer_ == nullptr) return {};
     const auto* bytes = std::get_if<std::string>(&buffer_->content);
-    return bytes != nullptr ? *bytes : Fetch();
+    if (bytes != nullptr) return *bytes;
+    const auto* range = std::get_if<Range>(&buffer_->content);
+    return range != nullptr ? range->bytes : Fetch();
   }
   size_t size() const {
-    if (buffer_ == nullptr) return 0;
-    const auto* bytes = std::get_if<std::string>(&buffer_->content);
-    return bytes != nullptr ? bytes->size()
-                            : std::get<Place>(buffer_->content).size;
+    return is_on_disk() ? std::get<Place>(buffer_->content).size
+                        : bytes().size();
   }
 
   // What is on disk has them only through Borrow.
@@ -113,8 +115,32 @@ class Payload {
     if (count >= size()) return *this;
     const Place* const place = std::get_if<Place>(&buffer_->content);
     return place != nullptr ? OnDisk(place->source, place->token, count)
-                            : Payload(std::string(bytes().substr(0, count)));
+                            : Slice(0, count);
   }
+  // A long slice shares the buffer, and keeps all of it alive. Requires offset <= size().
+  Payload Slice(size_t offset, size_t count) const {
+    const absl::string_view part = bytes().substr(offset, count);
+    if (part.size() < kSharedBytesMin) return Payload(std::string(part));
+    const auto* range = std::get_if<Range>(&buffer_->content);
+    Buffer* const whole = range != nullptr ? range->whole : buffer_;
+    Payload slice;
+    slice.buffer_ = new Buffer{1, Range{whole, part}};
+    ++whole->holders;
+    return slice;
+  }
+
+  // Of a payload that ends with a signature: without it, and with it.
+  struct Digests {
+    const Digester* digester = nullptr;
+    InstanceId instance;
+    Digest body;
+    Digest whole;
+  };
+  // A cache that all holders share. It is no part of the payload's value. Requires has_value().
+  std::unique_ptr<const Digests>& cached_digests() const {
+    return buffer_->digests;
+  }
+
   bool is_on_disk() const {
     return buffer_ != nullptr &&
            std::holds_alternative<Place>(buffer_->content);
@@ -129,6 +155,13 @@ class Payload {
   }
 
  private:
+  static constexpr size_t kSharedBytesMin = 1024;
+
+  struct Buffer;
+  struct Range {
+    Buffer* whole;  // It holds a string.
+    absl::string_view bytes;
+  };
   struct Place {
     PayloadSource* source;
     uint64_t token;
@@ -136,8 +169,9 @@ class Payload {
   };
   struct Buffer {
     uint64_t holders;
-    std::variant<std::string, Place> content;
+    std::variant<std::string, Place, Range> content;
     std::unique_ptr<std::vector<Value>> values = nullptr;
+    std::unique_ptr<const Digests> digests = nullptr;
   };
 
   absl::string_view Fetch() const {
@@ -149,7 +183,12 @@ class Payload {
     if (buffer_ != nullptr) ++buffer_->holders;
   }
   void Release() {
-    if (buffer_ != nullptr && --buffer_->holders == 0) delete buffer_;
+    if (buffer_ != nullptr && --buffer_->holders == 0) Delete(buffer_);
+  }
+  [[gnu::noinline]] static void Delete(Buffer* buffer) {
+    const auto* range = std::get_if<Range>(&buffer->content);
+    if (range != nullptr && --range->whole->holders == 0) delete range->whole;
+    delete buffer;
   }
 
   Buffer* buffer_ = nullptr;

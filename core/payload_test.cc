@@ -82,6 +82,20 @@ TEST(PayloadTest, WhatIsOnDiskIsReadWhenSomebodyLooks) {
   EXPECT_EQ(numbers.reads, 3);
 }
 
+TEST(PayloadTest, ALongSliceSharesTheBytesAndOutlivesTheWhole) {
+  const std::string text = std::string(3'000, 'a') + std::string(3'000, 'b');
+  Payload whole(text);
+  const char* const first = whole.bytes().data();
+  Payload outer = whole.Slice(1'000, 4'000);
+  const Payload inner = outer.Slice(500, 3'000).Prefix(2'000);
+  const Payload tiny = outer.Slice(1'999, 2);
+  whole = outer = Payload();
+  EXPECT_EQ(inner.bytes().data(), first + 1'500);
+  EXPECT_EQ(inner.size(), 2'000u);
+  EXPECT_EQ(inner, Payload(text.substr(1'500, 2'000)));
+  EXPECT_EQ(tiny.bytes(), "ab");
+}
+
 TEST(PayloadTest, AssignmentToItselfChangesNothing) {
   Payload payload("bytes");
   Payload& alias = payload;

@@ -355,7 +355,7 @@ class Transactor {
   Sliced<Result> Etcd(const OperationView& operation) {
     etcd::Request request;
     std::optional<etcd::Account> account;
-    if (!etcd::Decode(operation.value, request, &account) ||
+    if (!etcd::DecodeInPlace(operation.value, request, &account) ||
         etcd::FormatOf(request) > format_ ||
         std::holds_alternative<etcd::RestoreStep>(request) ||
         (account.has_value() && format_ < kEntryFormat2)) {
@@ -399,7 +399,7 @@ std::optional<Is> FirstRequest(const TransactionView& transaction) {
   etcd::Request request;
   if (transaction.operations.empty() ||
       transaction.operations[0].kind != OperationKind::kEtcd ||
-      !etcd::Decode(transaction.operations[0].value, request) ||
+      !etcd::DecodeInPlace(transaction.operations[0].value, request) ||
       !std::holds_alternative<Is>(request))
     return std::nullopt;
   return std::get<Is>(std::move(request));

@@ -94,7 +94,7 @@ void WriteReview::AddOperation(OperationKind kind, absl::string_view key,
     case OperationKind::kFlush:
       return NeedKey("");
     case OperationKind::kEtcd:
-      if (etcd::Request request; etcd::Decode(value, request))
+      if (etcd::Request request; etcd::DecodeInPlace(value, request))
         return std::visit(EtcdVisitor{*this}, request);
       is_covered_ = false;
       return;

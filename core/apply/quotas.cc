@@ -64,7 +64,8 @@ class Growth {
         }
         return Reach(operation.value, SizeOf(key));
       case OperationKind::kEtcd:
-        if (etcd::Request request; etcd::Decode(operation.value, request))
+        if (etcd::Request request;
+            etcd::DecodeInPlace(operation.value, request))
           std::visit(*this, request);
         return;
       case OperationKind::kGet:
@@ -78,7 +79,7 @@ class Growth {
     }
   }
 
-  void operator()(const etcd::Put& put) { Reach(put.key, put.value.size()); }
+  void operator()(const etcd::Put& put) { Reach(put.key, put.bytes().size()); }
   void operator()(const etcd::LeaseGrant&) { ++leases_; }
   void operator()(const etcd::Restricted& request) {
     std::visit(*this, request.is);
@@ -86,7 +87,7 @@ class Growth {
   void operator()(const etcd::Restore& restore) {
     leases_ += restore.leases.size();
     for (const etcd::Restore::Key& each : restore.keys)
-      Reach(each.key, each.value.size());
+      Reach(each.key, each.bytes().size());
   }
   void operator()(const etcd::Import& import) { (*this)(import.restore); }
   void operator()(const etcd::Txn& txn) {
@@ -141,7 +142,7 @@ Sliced<bool> FitsExactly(const OperationView& operation,
   etcd::Request request;
   const etcd::Txn* txn = nullptr;
   if (operation.kind == OperationKind::kEtcd && store.history() != nullptr &&
-      etcd::Decode(operation.value, request))
+      etcd::DecodeInPlace(operation.value, request))
     txn = etcd::TxnOf(request);
   if (txn == nullptr) {
     growth.Add(operation);

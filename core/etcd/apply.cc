@@ -37,7 +37,7 @@ constexpr uint8_t kAccountNameTag = 0xff;
 
 // No backup holds such a lease, or such a key.
 bool IsVoid(const LeaseGrant& grant) { return grant.id == 0; }
-bool IsTooLarge(const std::string& key, const std::string& value) {
+bool IsTooLarge(absl::string_view key, absl::string_view value) {
   return key.size() > kKeyBytesMax || value.size() > kValueBytesCeiling;
 }
 Refusal TooLarge() {
@@ -305,7 +305,7 @@ class Applier {
              granted.contains(id);
     };
     for (const Restore::Key& each : restore.keys) {
-      if (IsTooLarge(each.key, each.value)) return TooLarge();
+      if (IsTooLarge(each.key, each.bytes())) return TooLarge();
       if (!is_granted(each.lease)) return NoSuchLease();
       if (!MayUse(each.lease) && !IsOfSameGrant(each)) return IsDenied();
     }
@@ -323,8 +323,8 @@ class Applier {
       const Lineage was{.create_revision = each.create_revision,
                         .mod_revision = modified.empty() ? 0 : modified[i],
                         .version = each.version};
-      rules_.Put(store_, each.key, version_, each.value, each.origin, kNoExpiry,
-                 each.lease, &was);
+      rules_.Put(store_, each.key, version_, each.bytes(), each.in_place.data(),
+                 kNoExpiry, each.lease, &was);
     }
     return Answer::Done();
   }
@@ -372,7 +372,7 @@ class Applier {
     return put == nullptr ? std::nullopt : Check(*put);
   }
   std::optional<Refusal> Check(const Put& put) const {
-    if (IsTooLarge(put.key, put.value)) return TooLarge();
+    if (IsTooLarge(put.key, put.bytes())) return TooLarge();
     if ((put.ignore_value || put.ignore_lease) &&
         store_.entries().Find(put.key) == nullptr) {
       return NoSuchKey();
@@ -423,6 +423,9 @@ std::string Encode(const Request& request) { return Write(request); }
 distdb::Operation AsOperation(const Request& request,
                               const std::optional<Account>& account) {
   distdb::Operation operation{.kind = OperationKind::kEtcd};
+  // Otherwise the few bytes after a long value would make the string grow again.
+  if (const auto* put = std::get_if<Put>(&request))
+    operation.value.reserve(put->key.size() + put->value.size() + 32);
   FieldWriter writer(&operation.value);
   if (account.has_value()) {
     if (account->password == 0 && !account->only_if_enabled) {
@@ -452,10 +455,11 @@ static bool TakeAccount(absl::string_view& bytes,
   return true;
 }
 
-bool Decode(absl::string_view bytes, Request& request,
-            std::optional<Account>* account) {
+static bool DecodeRequest(absl::string_view bytes, Request& request,
+                          std::optional<Account>* account, bool is_in_place) {
   if (!TakeAccount(bytes, account)) return false;
   FieldReader reader(bytes);
+  if (is_in_place) reader.LeaveInPlace();
   auto& restricted = request.emplace<Restricted>();
   if (!bytes.empty() && static_cast<uint8_t>(bytes[0]) == request.index()) {
     uint8_t index = 0;
@@ -466,13 +470,21 @@ bool Decode(absl::string_view bytes, Request& request,
   }
   return reader.ok() && reader.remaining() == 0;
 }
+bool Decode(absl::string_view bytes, Request& request,
+            std::optional<Account>* account) {
+  return DecodeRequest(bytes, request, account, /*is_in_place=*/false);
+}
+bool DecodeInPlace(absl::string_view bytes, Request& request,
+                   std::optional<Account>* account) {
+  return DecodeRequest(bytes, request, account, /*is_in_place=*/true);
+}
 bool Decode(absl::string_view bytes, Answer& answer) {
   return ReadAll(bytes, answer);
 }
 
 namespace {
 
-size_t BytesOf(const Put& put) { return put.key.size() + put.value.size(); }
+size_t BytesOf(const Put& put) { return put.key.size() + put.bytes().size(); }
 template <typename Other>
 size_t BytesOf(const Other&) {
   return 0;
@@ -480,7 +492,7 @@ size_t BytesOf(const Other&) {
 size_t BytesOf(const Restore& restore) {
   size_t bytes = 0;
   for (const Restore::Key& each : restore.keys) {
-    bytes += each.key.size() + each.value.size();
+    bytes += each.key.size() + each.bytes().size();
   }
   return bytes;
 }

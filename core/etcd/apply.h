@@ -31,6 +31,9 @@ std::string Encode(const Answer& answer);
 // Of what Encode has made; false for other bytes.
 bool Decode(absl::string_view bytes, Request& request,
             std::optional<Account>* account = nullptr);
+// The same, but the values of puts stay in `bytes`. Only Put::bytes() has them.
+bool DecodeInPlace(absl::string_view bytes, Request& request,
+                   std::optional<Account>* account = nullptr);
 bool Decode(absl::string_view bytes, Answer& answer);
 
 // Of an encoded request, which these do not decode.

@@ -33,12 +33,16 @@ struct Put {
   bool prev_kv = false;
   bool ignore_value = false;
   bool ignore_lease = false;
-  const char* origin = nullptr;  // Of `value`, in the bytes that were decoded.
+  absl::string_view in_place;  // DecodeInPlace sets this, and not `value`.
+
+  absl::string_view bytes() const {
+    return in_place.empty() ? value : in_place;
+  }
 
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(key);
-    FieldWithOrigin(archive, value, origin);
+    FieldInPlace(archive, value, in_place);
     archive(lease, prev_kv, ignore_value, ignore_lease);
   }
 };
@@ -160,12 +164,16 @@ struct Restore {
     int64_t lease = 0;
     Revision create_revision = 0;  // 0: it is created now.
     uint64_t version = 1;
-    const char* origin = nullptr;  // As in Put.
+    absl::string_view in_place;  // As in Put.
+
+    absl::string_view bytes() const {
+      return in_place.empty() ? value : in_place;
+    }
 
     template <typename Archive>
     void Fields(Archive& archive) {
       archive(key);
-      FieldWithOrigin(archive, value, origin);
+      FieldInPlace(archive, value, in_place);
       archive(lease, create_revision, version);
     }
   };

@@ -134,8 +134,8 @@ PutAnswer TxnWriter::Do(const Put& put) {
     const HeldValue value = entry == nullptr ? ValueView() : entry->value;
     store_.Put(put.key, version_, value, kNoExpiry, lease);
   } else {
-    rules_.Put(store_, put.key, version_, put.value, put.origin, kNoExpiry,
-               lease);
+    rules_.Put(store_, put.key, version_, put.bytes(), put.in_place.data(),
+               kNoExpiry, lease);
   }
   return answer;
 }

@@ -10,6 +10,7 @@
 #include "core/digest.h"
 #include "core/little_endian.h"
 #include "core/members.h"
+#include "core/ordered/entry_digests.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/proofs.h"
 #include "core/store/batch.h"
@@ -96,20 +97,19 @@ bool EntryValidator::IsSigned(const sequence::Entry& entry) const {
   const InstanceId& id = entry.instance;
   const Purpose purpose = PurposeOf(id.seq);
   // In protocol 1, the origin signed the write before the leader added the timestamp.
-  std::string unstamped;
-  absl::string_view proposed = bytes;
+  Payload proposed = entry.payload;
   if (entry.IsWrite() && purpose == Purpose::kWrite) {
     if (!IsPossible(TimestampOfBatch(bytes))) return false;
-    proposed = unstamped = WithTimestamp(bytes, Timestamp(0));
+    proposed = Payload(WithTimestamp(bytes, Timestamp(0)));
   }
   // Recognizing an own proposal is cheaper than verifying it.
   const bool is_own = id.origin == config_.self &&
                       entry.life == proposals_.session() &&
-                      proposals_.Contains(id.seq, proposed);
+                      proposals_.Find(id.seq) == proposed;
   if (!is_own &&
       !configuration_.notary().Verify(
           id.origin, purpose, entry.life,
-          {id.seq.value(), config_.digester->Compute(id, BodyOf(proposed))},
+          {id.seq.value(), BodyDigest(*config_.digester, id, proposed)},
           ReadSignature(trailer)))
     return false;
   return purpose != Purpose::kStampedWrite ||

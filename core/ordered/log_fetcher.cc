@@ -17,6 +17,7 @@
 #include "core/node_set.h"
 #include "core/numbers.h"
 #include "core/ordered/chain.h"
+#include "core/ordered/entry_digests.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
@@ -500,8 +501,7 @@ bool LogFetcher::AppendToDraft(Entry entry) {
   }
 
   const Digester& digester = *node_.config.digester;
-  const Digest content =
-      digester.Compute(entry.instance, entry.payload.bytes());
+  const Digest content = ContentDigest(digester, entry.instance, entry.payload);
   if (fetch_.expected.IsProven() &&
       content != fetch_.expected.At(draft_.last() + 1))
     return false;

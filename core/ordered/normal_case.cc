@@ -10,6 +10,7 @@
 #include "core/digest.h"
 #include "core/little_endian.h"
 #include "core/numbers.h"
+#include "core/ordered/echo.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
@@ -132,6 +133,10 @@ bool NormalCase::HandleOrder(NodeId from, const Message& message,
   if (order.view != node_.installed_view() || from != node_.InstalledLeader() ||
       node_.views.is_abandoned() || order.index <= log_.last_index()) {
     return false;
+  }
+  if (message.instance.origin == node_.self() && IsWithoutEcho(message)) {
+    const std::optional<Message> whole = WithEcho(message, node_.proposals);
+    return whole.has_value() && HandleOrder(from, *whole, effects);
   }
   if (order.index > log_.last_index() + 1 || IsWindowFull()) {
     buffered_.Add(order.index, message, node_.config);

@@ -13,6 +13,7 @@
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/ordered/checkpoint_requests.h"
+#include "core/ordered/entry_digests.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/proofs.h"
@@ -69,7 +70,8 @@ std::string WithStamp(absl::string_view batch, WallTime time) {
   // A tick has the time before its barrier.
   if (IsWellFormedTick(batch) || IsCheckpointRequest(batch))
     return std::string(batch);
-  return WithTimestamp(batch, Timestamp(static_cast<uint64_t>(time.value())));
+  return WithTimestamp(batch, Timestamp(static_cast<uint64_t>(time.value())),
+                       /*spare_bytes=*/sizeof(Signature::bytes));
 }
 
 }  // namespace
@@ -88,8 +90,11 @@ Entry Proposer::OwnEntry(Seq seq, Payload payload) const {
 }
 
 std::string Proposer::Sign(Seq seq, absl::string_view body) const {
-  const Digest digest = node_.config.digester->Compute(
-      {node_.config.epoch, node_.self(), seq}, body);
+  return SignDigest(seq, node_.config.digester->Compute(
+                             {node_.config.epoch, node_.self(), seq}, body));
+}
+
+std::string Proposer::SignDigest(Seq seq, const Digest& digest) const {
   std::string signature;
   AppendSignature(signature,
                   node_.notary().Sign(node_.validator.PurposeOf(seq),
@@ -117,9 +122,11 @@ InstanceId Proposer::Propose(const Payload& batch, Effects& effects) {
     renewals_.emplace_back(seq,
                            node_.now + node_.config.raft.election_timeout / 2);
   }
-  bytes += Sign(seq, bytes);
-  Entry proposal = OwnEntry(seq, Payload(std::move(bytes)));
-  const InstanceId id = proposal.instance;
+  const InstanceId id{node_.config.epoch, node_.self(), seq};
+  Entry proposal = OwnEntry(
+      seq, AppendSigned(
+               *node_.config.digester, id, std::move(bytes),
+               [&](const Digest& digest) { return SignDigest(seq, digest); }));
   monitor_.pace().NoteSize(node_.now, proposal.payload.size(),
                            monitor_.Timeout());
   queue_.Push(proposal.payload, node_.now, FirstRetryAfter());

@@ -80,6 +80,7 @@ class Proposer {
  private:
   Entry OwnEntry(Seq seq, Payload payload) const;
   std::string Sign(Seq seq, absl::string_view body) const;
+  std::string SignDigest(Seq seq, const Digest& digest) const;
   Time BroadcastAt() const;
   Duration FirstRetryAfter() const;
   Time RetryAt() const;

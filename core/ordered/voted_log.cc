@@ -7,6 +7,7 @@
 
 #include "core/check.h"
 #include "core/digest.h"
+#include "core/ordered/entry_digests.h"
 #include "core/payload.h"
 
 namespace distdb::ordered {
@@ -47,8 +48,7 @@ Delivery VotedLog::DeliveryOf(
 
 void VotedLog::Append(Entry entry, uint64_t record) {
   const Digester& digester = *config_.digester;
-  const Digest content =
-      digester.Compute(entry.instance, entry.payload.bytes());
+  const Digest content = ContentDigest(digester, entry.instance, entry.payload);
   chain_.Append(content, Extend(digester, *chain_.At(last_index()), content));
   entries_.Append(std::move(entry), record);
 }

@@ -58,7 +58,7 @@ absl::Status CheckValuesRead(const Transaction& transaction,
     if (ComputesValue(each.kind) || each.kind == kRename) {
       status.Update(CheckValuesIn({each.key, ""}, store));
     } else if (etcd::Request request;
-               each.kind == kEtcd && etcd::Decode(each.value, request)) {
+               each.kind == kEtcd && etcd::DecodeInPlace(each.value, request)) {
       status.Update(CheckCompared(etcd::TxnOf(request), store));
     }
   }

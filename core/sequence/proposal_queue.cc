@@ -12,11 +12,9 @@
 
 namespace distdb::sequence {
 
-bool ProposalQueue::Contains(Seq seq, absl::string_view payload) const {
-  return std::any_of(
-      pending_.begin(), pending_.end(), [&](const Pending& each) {
-        return each.seq == seq && each.payload.bytes() == payload;
-      });
+Payload ProposalQueue::Find(Seq seq) const {
+  const auto found = std::ranges::find(pending_, seq, &Pending::seq);
+  return found == pending_.end() ? Payload() : found->payload;
 }
 
 void ProposalQueue::Push(Payload payload, Time now, Duration retry_interval) {

@@ -51,7 +51,8 @@ class ProposalQueue {
     return is_open_ && pending_.size() < count_max &&
            (pending_.empty() || bytes_ < bytes_max);
   }
-  bool Contains(Seq seq, absl::string_view payload) const;
+  // Absent unless that proposal is pending.
+  Payload Find(Seq seq) const;
 
   // Adds proposal next_seq(). If no other is pending, the retry timer starts.
   void Push(Payload payload, Time now, Duration retry_interval);

@@ -41,7 +41,7 @@ size_t BytesAdded(const Operation& operation) {
       return bytes + ZerosOf(operation);
     case OperationKind::kEtcd: {
       etcd::Request request;
-      if (!etcd::Decode(operation.value, request)) return 0;
+      if (!etcd::DecodeInPlace(operation.value, request)) return 0;
       const size_t written = etcd::BytesAdded(request);
       return written == 0 ? 0 : kEntryBytes + written;
     }

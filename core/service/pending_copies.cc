@@ -44,12 +44,12 @@ class PendingCopies::Estimator {
     } else if (kind == kExpire || kind == kPersist) {
       Copy(key);
     } else if (etcd::Request request;
-               kind == kEtcd && etcd::Decode(operation.value, request)) {
+               kind == kEtcd && etcd::DecodeInPlace(operation.value, request)) {
       std::visit(*this, request);
     }
   }
   void operator()(const etcd::Put& put) {
-    Set(put.key, put.ignore_value ? Copy(put.key) : put.value.size());
+    Set(put.key, put.ignore_value ? Copy(put.key) : put.bytes().size());
   }
   void operator()(const etcd::Txn& txn) {
     for (const auto& each : txn.success) std::visit(*this, each.is);

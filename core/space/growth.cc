@@ -25,7 +25,7 @@ int64_t TombstoneBytes(const Write& deletes, const Store& store) {
 bool GrantsLease(const Operation& operation) {
   etcd::Request request;
   return operation.kind == OperationKind::kEtcd &&
-         etcd::Decode(operation.value, request) &&
+         etcd::DecodeInPlace(operation.value, request) &&
          std::holds_alternative<etcd::LeaseGrant>(request);
 }
 

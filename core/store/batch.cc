@@ -236,8 +236,11 @@ Timestamp TimestampOfBatch(absl::string_view payload) {
   return Timestamp(reader.ReadU64());
 }
 
-std::string WithTimestamp(absl::string_view payload, Timestamp timestamp) {
-  std::string stamped(payload);
+std::string WithTimestamp(absl::string_view payload, Timestamp timestamp,
+                          size_t spare_bytes) {
+  std::string stamped;
+  stamped.reserve(payload.size() + spare_bytes);
+  stamped.append(payload.data(), payload.size());
   DISTDB_CHECK(stamped.size() >= kBatchHeaderBytes, "a batch has a header");
   StoreLittleEndian(timestamp.value(), stamped.data() + 1);
   return stamped;

@@ -144,7 +144,9 @@ bool HasAccounts(absl::string_view payload);
 Timestamp TimestampOfBatch(absl::string_view payload);
 
 // The same batch with another one.
-std::string WithTimestamp(absl::string_view payload, Timestamp timestamp);
+// So many spare bytes can be appended without another copy.
+std::string WithTimestamp(absl::string_view payload, Timestamp timestamp,
+                          size_t spare_bytes = 0);
 
 // A batch that only lets the time go on.
 std::string EmptyBatch(Timestamp timestamp);

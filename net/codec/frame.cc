@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -116,6 +117,7 @@ void Fill(const Handshake& from, wire::Handshake& to) {
   if (from.knows_members) to.set_knows_members(true);
   if (from.entry_format != kFirstEntryFormat)
     to.set_entry_format(from.entry_format);
+  if (from.needs_no_echo) to.set_needs_no_echo(true);
 }
 
 // Tag and size of a field; and a message without the bytes of its payload.
@@ -130,6 +132,48 @@ uint8_t* WriteSize(int field, size_t size, uint8_t* to) {
       field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED, to);
   return CodedOutputStream::WriteVarint32ToArray(static_cast<uint32_t>(size),
                                                  to);
+}
+
+void AppendSize(int field, size_t size, std::string& to) {
+  uint8_t head[kSizeBytesMax];
+  to.append(reinterpret_cast<const char*>(head),
+            static_cast<size_t>(WriteSize(field, size, head) - head));
+}
+
+CodedInputStream InputOf(absl::string_view bytes) {
+  return CodedInputStream(reinterpret_cast<const uint8_t*>(bytes.data()),
+                          static_cast<int>(bytes.size()));
+}
+
+// Takes what WriteSize has written off the front. None if `bytes` begins otherwise.
+std::optional<size_t> TakeSize(int field, absl::string_view& bytes) {
+  CodedInputStream input = InputOf(bytes.substr(0, kSizeBytesMax));
+  int size = 0;
+  if (!input.ExpectTag(WireFormatLite::MakeTag(
+          field, WireFormatLite::WIRETYPE_LENGTH_DELIMITED)) ||
+      !input.ReadVarintSizeAsInt(&size))
+    return std::nullopt;
+  bytes.remove_prefix(static_cast<size_t>(input.CurrentPosition()));
+  return size;
+}
+
+// Where a message's payload field begins, if that is its last one.
+std::optional<size_t> FindFinalPayload(absl::string_view fields) {
+  CodedInputStream input = InputOf(fields.substr(0, kFieldsBytesMax));
+  do {
+    const auto at = static_cast<size_t>(input.CurrentPosition());
+    absl::string_view rest = fields.substr(at);
+    const std::optional<size_t> size =
+        TakeSize(wire::Message::kPayloadFieldNumber, rest);
+    if (size == rest.size()) return at;
+  } while (WireFormatLite::SkipField(&input, input.ReadTag()));
+  return std::nullopt;
+}
+
+// The field `last` of a Part.
+absl::string_view EndOfPart(bool last) {
+  static_assert(wire::Part::kLastFieldNumber == 2);
+  return {last ? "\x10\x01" : "\x10\x00", 2};
 }
 
 absl::Status Missing(absl::string_view what, absl::string_view field) {
@@ -157,7 +201,8 @@ absl::StatusOr<Frame> ReadHandshake(const wire::Handshake& from) {
                    .knows_history = from.knows_history(),
                    .knows_members = from.knows_members(),
                    .entry_format = from.has_entry_format() ? from.entry_format()
-                                                           : kFirstEntryFormat};
+                                                           : kFirstEntryFormat,
+                   .needs_no_echo = from.needs_no_echo()};
 }
 
 absl::StatusOr<MessageKind> ReadKind(const wire::Message& from) {
@@ -270,8 +315,7 @@ bool SkipFieldsOfNext(CodedInputStream& input, Contents& contents) {
 }
 
 Contents Survey(absl::string_view bytes) {
-  CodedInputStream input(reinterpret_cast<const uint8_t*>(bytes.data()),
-                         static_cast<int>(bytes.size()));
+  CodedInputStream input = InputOf(bytes);
   Contents contents;
   for (uint32_t tag = input.ReadTag(); tag != 0; tag = input.ReadTag()) {
     const int field = WireFormatLite::GetTagFieldNumber(tag);
@@ -359,10 +403,7 @@ std::string EncodeFrame(const Frame& frame) {
                    to.AppendToString(&bytes);
                  },
                  [&](const Part& part) {
-                   wire::Frame to;
-                   to.mutable_part()->set_bytes(part.bytes);
-                   to.mutable_part()->set_last(part.last);
-                   to.AppendToString(&bytes);
+                   AppendPart(part.bytes, "", part.last, bytes);
                  },
                  [&](const UnderWay& under_way) {
                    wire::Frame to;
@@ -394,7 +435,8 @@ std::string EncodeFrame(const Frame& frame) {
 
 // As wire::Frame would write it, without making one: each message that a node says
 // comes through here, and its payload may be large.
-void AppendMessage(const Message& message, std::string& frame) {
+absl::string_view AppendMessageHead(const Message& message,
+                                    std::string& frame) {
   DISTDB_CHECK(message.payload.size() <= kFramePayloadBytesMax,
                "a payload fits into a frame");
   const InstanceId& id = message.instance;
@@ -419,13 +461,67 @@ void AppendMessage(const Message& message, std::string& frame) {
     end = WriteSize(wire::Message::kPayloadFieldNumber, payload.size(), end);
   }
   const auto size = static_cast<size_t>(end - fields);
-  uint8_t head[kSizeBytesMax];
-  const uint8_t* const head_end =
-      WriteSize(wire::Frame::kMessagesFieldNumber, size + payload.size(), head);
-  frame.append(reinterpret_cast<const char*>(head),
-               static_cast<size_t>(head_end - head));
+  AppendSize(wire::Frame::kMessagesFieldNumber, size + payload.size(), frame);
   frame.append(reinterpret_cast<const char*>(fields), size);
+  return payload;
+}
+
+void AppendMessage(const Message& message, std::string& frame) {
+  const absl::string_view payload = AppendMessageHead(message, frame);
   frame.append(payload.data(), payload.size());
+}
+
+void AppendPart(absl::string_view first, absl::string_view second, bool last,
+                std::string& frame) {
+  const size_t size = first.size() + second.size();
+  const absl::string_view end = EndOfPart(last);
+  AppendSize(wire::Frame::kPartFieldNumber,
+             1 + WireFormatLite::LengthDelimitedSize(size) + end.size(), frame);
+  AppendSize(wire::Part::kBytesFieldNumber, size, frame);
+  for (const absl::string_view piece : {first, second, end})
+    frame.append(piece.data(), piece.size());
+}
+
+std::optional<PartView> ViewPart(absl::string_view frame) {
+  const std::optional<size_t> outer =
+      TakeSize(wire::Frame::kPartFieldNumber, frame);
+  if (outer != frame.size()) return std::nullopt;
+  const size_t size =
+      TakeSize(wire::Part::kBytesFieldNumber, frame).value_or(0);
+  if (size == 0 || size > frame.size()) return std::nullopt;
+  const bool last = frame.substr(size) == EndOfPart(true);
+  if (frame.substr(size) != EndOfPart(last)) return std::nullopt;
+  return PartView{frame.substr(0, size), last};
+}
+
+size_t AnnouncedBytes(absl::string_view beginning) {
+  const std::optional<size_t> size =
+      TakeSize(wire::Frame::kMessagesFieldNumber, beginning);
+  return size.has_value() ? kSizeBytesMax + *size : 0;
+}
+
+absl::StatusOr<Frame> TakeFrame(std::string bytes) {
+  const Payload whole(std::move(bytes));
+  absl::string_view fields = whole.bytes();
+  const std::optional<size_t> size =
+      TakeSize(wire::Frame::kMessagesFieldNumber, fields);
+  const std::optional<size_t> at =
+      size == fields.size() ? FindFinalPayload(fields) : std::nullopt;
+  if (!at.has_value()) return DecodeFrame(whole.bytes());
+  // All else passes the usual checks, as a message whose payload is empty.
+  std::string message(fields.substr(0, *at));
+  AppendSize(wire::Message::kPayloadFieldNumber, 0, message);
+  std::string head;
+  AppendSize(wire::Frame::kMessagesFieldNumber, message.size(), head);
+  absl::StatusOr<Frame> frame = DecodeFrame(head + message);
+  fields.remove_prefix(*at);
+  const size_t payload_bytes =
+      *TakeSize(wire::Message::kPayloadFieldNumber, fields);
+  if (!frame.ok() || payload_bytes > kFramePayloadBytesMax)
+    return DecodeFrame(whole.bytes());
+  std::get<MessageBatch>(*frame).messages.front().payload =
+      whole.Slice(whole.size() - payload_bytes, payload_bytes);
+  return frame;
 }
 
 absl::StatusOr<Frame> DecodeFrame(absl::string_view bytes) {

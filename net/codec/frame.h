@@ -16,6 +16,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -73,6 +74,7 @@ struct Handshake {
   // Whether its members may change, as its log says (core/members.h).
   bool knows_members = false;
   uint32_t entry_format = kFirstEntryFormat;  // The latest that it applies.
+  bool needs_no_echo = false;                 // See core/ordered/echo.h.
 
   friend bool operator==(const Handshake&, const Handshake&) = default;
 };
@@ -151,8 +153,25 @@ std::string EncodeFrame(const Frame& frame);
 // kFramePayloadBytesMax.
 void AppendMessage(const Message& message, std::string& frame);
 
+// The same without the bytes of its payload, which it returns. They must follow.
+absl::string_view AppendMessageHead(const Message& message, std::string& frame);
+
+// Appends the encoding of a Part whose bytes are these two, one after the other.
+void AppendPart(absl::string_view first, absl::string_view second, bool last,
+                std::string& frame);
+// Of a frame that AppendPart has written; none for any other.
+struct PartView {
+  absl::string_view bytes;
+  bool last = false;
+};
+std::optional<PartView> ViewPart(absl::string_view frame);
+// The size of the first message in the frame that begins so, with its tag; 0 if unknown.
+size_t AnnouncedBytes(absl::string_view beginning);
+
 // Reads what EncodeFrame wrote. The frame shares nothing with `bytes`.
 absl::StatusOr<Frame> DecodeFrame(absl::string_view bytes);
+// The same, but the payload of a lone message stays in these bytes.
+absl::StatusOr<Frame> TakeFrame(std::string bytes);
 
 }  // namespace distdb
 

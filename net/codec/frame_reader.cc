@@ -25,12 +25,21 @@ uint32_t ReadLength(absl::string_view prefix) {
 }  // namespace
 
 void AppendFramed(absl::string_view frame, std::string& stream) {
-  DISTDB_CHECK(!frame.empty() && frame.size() <= kFrameBytesMax,
-               "a frame has its size");
+  AppendFramed(
+      [frame](std::string& to) { to.append(frame.data(), frame.size()); },
+      stream);
+}
+
+void AppendFramed(absl::FunctionRef<void(std::string&)> write,
+                  std::string& stream) {
+  const size_t at = stream.size();
+  stream.append(kFramePrefixBytes, '\0');
+  write(stream);
+  const size_t size = stream.size() - at - kFramePrefixBytes;
+  DISTDB_CHECK(size > 0 && size <= kFrameBytesMax, "a frame has its size");
   for (size_t i = 0; i < kFramePrefixBytes; ++i) {
-    stream.push_back(static_cast<char>(frame.size() >> (8 * i)));
+    stream[at + i] = static_cast<char>(size >> (8 * i));
   }
-  stream.append(frame.data(), frame.size());
 }
 
 void FrameReader::Append(absl::string_view bytes) {

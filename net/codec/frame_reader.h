@@ -14,6 +14,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "net/codec/byte_queue.h"
@@ -25,6 +26,10 @@ inline constexpr size_t kFramePrefixBytes = 4;
 
 // Appends prefix and frame. Requires 1 <= frame.size() <= kFrameBytesMax.
 void AppendFramed(absl::string_view frame, std::string& stream);
+
+// The same for a frame that `write` appends.
+void AppendFramed(absl::FunctionRef<void(std::string&)> write,
+                  std::string& stream);
 
 class FrameReader {
  public:

@@ -1,6 +1,8 @@
 #include "net/codec/frame.h"
 
+#include <algorithm>
 #include <limits>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -53,6 +55,42 @@ TEST(FrameTest, EveryFrameComesBackAsItWas) {
       const absl::StatusOr<Frame> back = DecodeFrame(EncodeFrame(frame));
       ASSERT_TRUE(back.ok()) << back.status();
       EXPECT_EQ(*back, frame);
+    }
+  }
+}
+
+TEST(FrameTest, APartHasTheBytesThatProtobufWouldWrite) {
+  for (const size_t size : {1, 125, 126, 128, 16'379, 16'384}) {
+    for (const bool last : {false, true}) {
+      wire::Frame frame;
+      frame.mutable_part()->set_bytes(std::string(size, 'p'));
+      frame.mutable_part()->set_last(last);
+      EXPECT_EQ(EncodeFrame(Part{frame.part().bytes(), last}),
+                frame.SerializeAsString());
+      EXPECT_TRUE(ViewPart(frame.SerializeAsString()).has_value());
+    }
+  }
+}
+
+TEST(FrameTest, ReadingWithoutACopyAgreesWithDecodingAlsoOnDamagedFrames) {
+  TestRandom random(9);
+  for (uint64_t round = 0; round < 10 * kRounds; ++round) {
+    Message message = random.Message();
+    if (CarriesPayload(message.kind))
+      message.payload = Payload(random.Bytes(random.Below(3'000)));
+    std::string bytes =
+        round % 4 == 0 ? EncodeFrame(Part{random.Bytes(1 + random.Below(200)),
+                                          round % 8 == 0})
+                       : EncodeFrame(MessageBatch{{message}});
+    for (uint64_t changes = random.Below(3); changes > 0; --changes)
+      bytes[random.Below(std::min<size_t>(bytes.size(), 70))] =
+          static_cast<char>(random.Below(64));
+    if (round % 7 == 0) bytes.resize(random.Below(bytes.size() + 3));
+    const absl::StatusOr<Frame> decoded = DecodeFrame(bytes);
+    ASSERT_EQ(TakeFrame(bytes), decoded) << round;
+    if (const std::optional<PartView> part = ViewPart(bytes)) {
+      ASSERT_EQ(decoded.value(),
+                Frame(Part{std::string(part->bytes), part->last}));
     }
   }
 }

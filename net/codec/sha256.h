@@ -33,11 +33,14 @@ class Sha256Digester : public Digester {
 
   Digest Compute(const InstanceId& id,
                  absl::string_view payload) const override;
+  Digest ComputeWithTrailer(const InstanceId& id, absl::string_view body,
+                            Trailer trailer) const override;
 
  private:
   // OpenSSL's; its provider is looked up once, not per call.
   evp_md_st* algorithm_;
   evp_md_ctx_st* context_;
+  evp_md_ctx_st* paused_;  // While a trailer is made, which may call Compute.
 };
 
 }  // namespace distdb

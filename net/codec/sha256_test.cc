@@ -23,6 +23,19 @@ TEST(Sha256Test, IsSha256OfTheCanonicalEncoding) {
             "374708fff7719dd5979ec875d56cd2286f6d3cf7ec317a3b25632aab28ec37bb");
 }
 
+TEST(Sha256Test, OnePassGivesTheDigestsWithAndWithoutATrailer) {
+  const Sha256Digester digester;
+  const InstanceId id{Epoch(1), NodeId(2), Seq(3)};
+  for (std::string body; body.size() < 200; body += 'b') {
+    const Digest whole =
+        digester.ComputeWithTrailer(id, body, [&](const Digest& digest) {
+          EXPECT_EQ(digest, digester.Compute(id, body));
+          return "trailer";
+        });
+    EXPECT_EQ(whole, digester.Compute(id, body + "trailer"));
+  }
+}
+
 TEST(Sha256Test, DependsOnEveryPartAndOnNothingThatCameBefore) {
   const Sha256Digester digester;
   const InstanceId id{Epoch(1), NodeId(2), Seq(3)};

@@ -491,6 +491,9 @@ bool Http2Server::Connection::TakeMessage(int32_t stream, Call& call) {
       if (ShedsUpload(call)) return refuse(absl::UnavailableError(kOverloaded));
       ReserveUpload(stream, call, length);
     }
+    // The budget has granted this memory.
+    if (call.upload == Call::Upload::kAdmitted)
+      call.in.reserve(kPrefixBytes + length);
     return false;
   }
   std::string message = call.in.substr(kPrefixBytes, length);

@@ -37,6 +37,7 @@ constexpr size_t kReadBytes = 64 * 1024;
 // So little input means an empty socket, which saves a system call. A short read alone does not:
 // TLS returns one record at a time.
 constexpr size_t kDrainedBelowBytes = 8 * 1024;
+constexpr size_t kUnusedBytesMax = 64;
 constexpr size_t kFillBytes = 64 * 1024;
 // So long payloads may be on their way without a word.
 constexpr Duration kMoment = 20 * kMillisecond;
@@ -130,12 +131,15 @@ bool Link::IsInTransit(const Message& message) {
   return in_transit_.Contains(message);
 }
 
-bool Link::Queue(const Message& message, absl::string_view encoded) {
+bool Link::Queue(const Message& message, absl::string_view head) {
   DISTDB_CHECK(is_up(), "messages are sent on a link that is up");
   const bool is_bulk = flow::IsBulk(message);
-  if (!HasRoom(encoded.size(), is_bulk)) return false;
-  outbox_.Add(encoded, is_bulk);
-  if (is_bulk) in_transit_.Add(message, encoded.size());
+  const Payload payload =
+      CarriesPayload(message.kind) ? message.payload : Payload();
+  const size_t bytes = head.size() + payload.size();
+  if (!HasRoom(bytes, is_bulk)) return false;
+  outbox_.Add(head, payload, is_bulk);
+  if (is_bulk) in_transit_.Add(message, bytes);
   return true;
 }
 
@@ -275,14 +279,20 @@ std::optional<Link::Failure> Link::DrainReader(Time until) {
       return std::nullopt;
     }
     frame_began_ = kNever;
-    absl::StatusOr<Frame> frame = DecodeFrame(**bytes);
-    if (!frame.ok()) return Malformed(frame.status().message());
-    std::optional<Failure> failure = HandleFrame(*std::move(frame));
+    std::optional<Failure> failure = HandleBytes(**bytes);
     if (failure.has_value()) return failure;
     has_unread_frames_ = !HasUnhandled() && reader_.buffered_bytes() > 0 &&
                          EventLoop::ReadClock() >= until;
     if (has_unread_frames_) return std::nullopt;
   }
+}
+
+std::optional<Link::Failure> Link::HandleBytes(absl::string_view bytes) {
+  if (const std::optional<PartView> part = ViewPart(bytes); part && is_up())
+    return HandlePart(*part);
+  absl::StatusOr<Frame> frame = DecodeFrame(bytes);
+  if (!frame.ok()) return Malformed(frame.status().message());
+  return HandleFrame(*std::move(frame));
 }
 
 std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
@@ -317,8 +327,8 @@ std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
       pace_.HearRoundTrip(stats_->round_trip);
       owner_->OnRoundTrip(this, stats_->round_trip);
     }
-  } else if (auto* part = std::get_if<Part>(&frame)) {
-    return HandlePart(*std::move(part));
+  } else if (const auto* part = std::get_if<Part>(&frame)) {
+    return HandlePart({part->bytes, part->last});
   } else if (const auto* neighbours = std::get_if<Neighbours>(&frame)) {
     owner_->OnNeighbours(this, *neighbours);
   } else if (auto* relayed = std::get_if<Relayed>(&frame)) {
@@ -332,13 +342,19 @@ std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
   return std::nullopt;
 }
 
-std::optional<Link::Failure> Link::HandlePart(Part part) {
+std::optional<Link::Failure> Link::HandlePart(PartView part) {
   if (parts_.size() + part.bytes.size() > options_.frame_bytes_max) {
     return Malformed("a fragmented frame exceeds the size limit");
   }
-  parts_ += part.bytes;
+  if (parts_.empty())
+    parts_.reserve(
+        std::min(AnnouncedBytes(part.bytes), options_.frame_bytes_max));
+  parts_.append(part.bytes.data(), part.bytes.size());
   if (!part.last) return std::nullopt;
-  absl::StatusOr<Frame> whole = DecodeFrame(std::exchange(parts_, {}));
+  // A payload keeps these bytes, and must not keep more because its sender has announced more.
+  if (parts_.capacity() - parts_.size() > kUnusedBytesMax)
+    parts_.shrink_to_fit();
+  absl::StatusOr<Frame> whole = TakeFrame(std::exchange(parts_, {}));
   if (!whole.ok()) return Malformed(whole.status().message());
   if (!std::holds_alternative<MessageBatch>(*whole) &&
       !std::holds_alternative<Relayed>(*whole)) {

@@ -119,9 +119,9 @@ class Link : public FdHandler {
 
   // Whether an identical bulk message has been queued, and has not arrived yet.
   bool IsInTransit(const Message& message);
-  // Queues a message, `encoded` by AppendMessage. False when the queue is full
+  // Queues a message, with its `head` from AppendMessageHead. False when the queue is full
   // and it was dropped. Requires is_up() and !IsInTransit(message).
-  bool Queue(const Message& message, absl::string_view encoded);
+  bool Queue(const Message& message, absl::string_view head);
 
   // Queues address records, also on a link that introduces; drops them where
   // the queue is full or they are no valid frame. Requires that a handshake has come.
@@ -155,8 +155,9 @@ class Link : public FdHandler {
   std::optional<Failure> ReadFrames();
   // Stops at `until`, and may then leave messages unhandled.
   std::optional<Failure> DrainReader(Time until);
+  std::optional<Failure> HandleBytes(absl::string_view bytes);
   std::optional<Failure> HandleFrame(Frame frame);
-  std::optional<Failure> HandlePart(Part part);
+  std::optional<Failure> HandlePart(PartView part);
   std::optional<Failure> HandleHandshake(const Handshake& theirs);
   std::optional<Failure> HandleTimer();
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "net/codec/frame.h"
 #include "net/codec/frame_reader.h"
@@ -22,21 +23,27 @@ constexpr size_t kPartBytes = 16 * 1024;
 
 }  // namespace
 
-void Outbox::Add(absl::string_view message, bool is_bulk) {
-  const bool waits = is_bulk && (!waiting_.empty() ||
-                                 short_bytes() + message.size() > kShortBytes);
+void Outbox::Add(absl::string_view head, const Payload& payload, bool is_bulk) {
+  const size_t size = head.size() + payload.size();
+  const bool waits =
+      is_bulk && (!waiting_.empty() || short_bytes() + size > kShortBytes);
   if (!waits) {
-    if (batch_.size() + message.size() > kBatchBytes) CloseBatch();
-    batch_.append(message.data(), message.size());
+    if (batch_.size() + size > kBatchBytes) CloseBatch();
+    absl::StrAppend(&batch_, head, payload.bytes());
     batch_has_payload_ |= is_bulk;
     return;
   }
   const bool joins = joinable_ && waiting_.size() > (cut_ > 0 ? 1 : 0) &&
-                     waiting_.back().size() + message.size() <= kPartBytes;
-  if (!joins) waiting_.emplace_back();
+                     waiting_.back().size() + size <= kPartBytes;
+  if (size > kPartBytes) {
+    // Or a slow link would keep stored values from being deleted.
+    waiting_.push_back({std::string(head), payload.WithoutValues()});
+  } else {
+    if (!joins) waiting_.emplace_back();
+    absl::StrAppend(&waiting_.back().head, head, payload.bytes());
+  }
   joinable_ = true;
-  waiting_.back().append(message.data(), message.size());
-  waiting_bytes_ += message.size();
+  waiting_bytes_ += size;
 }
 
 void Outbox::Add(const Frame& frame) {
@@ -45,7 +52,7 @@ void Outbox::Add(const Frame& frame) {
 }
 
 void Outbox::AddLarge(const Frame& frame) {
-  waiting_.push_back(EncodeFrame(frame));
+  waiting_.push_back({EncodeFrame(frame)});
   waiting_bytes_ += waiting_.back().size();
   joinable_ = false;
 }
@@ -74,14 +81,22 @@ void Outbox::CloseBatch() {
 }
 
 void Outbox::MoveOne() {
-  const std::string& frame = waiting_.front();
+  const Waiting& frame = waiting_.front();
   size_t bytes = frame.size() - cut_;
   if (cut_ == 0 && bytes <= kPartBytes) {
-    AppendToLine(frame);
+    AppendToLine(frame.head);
   } else {
     bytes = std::min(bytes, kPartBytes);
-    AppendToLine(EncodeFrame(Part{.bytes = frame.substr(cut_, bytes),
-                                  .last = cut_ + bytes == frame.size()}));
+    const size_t in_head = std::min(cut_, frame.head.size());
+    const absl::string_view first =
+        absl::string_view(frame.head).substr(in_head, bytes);
+    const absl::string_view second =
+        frame.payload.bytes().substr(cut_ - in_head, bytes - first.size());
+    const bool last = cut_ + bytes == frame.size();
+    const size_t before = line_.size();
+    AppendFramed([&](std::string& to) { AppendPart(first, second, last, to); },
+                 line_.tail());
+    lined_ += line_.size() - before;
   }
   payload_end_ = lined_;
   waiting_bytes_ -= bytes;

@@ -17,6 +17,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/payload.h"
 #include "net/codec/byte_queue.h"
 #include "net/codec/frame.h"
 
@@ -24,8 +25,8 @@ namespace distdb {
 
 class Outbox {
  public:
-  // A message as AppendMessage encodes it.
-  void Add(absl::string_view message, bool is_bulk);
+  // `head` is what AppendMessageHead writes for a message with that payload.
+  void Add(absl::string_view head, const Payload& payload, bool is_bulk);
   // Behind all that is in the line.
   void Add(const Frame& frame);
   // With the payloads, behind all that wait.
@@ -51,6 +52,14 @@ class Outbox {
   size_t BulkBytesAfter(uint64_t arrived) const;
 
  private:
+  // A frame without prefix. A long payload is not copied until its turn comes.
+  struct Waiting {
+    std::string head;
+    Payload payload;
+
+    size_t size() const { return head.size() + payload.size(); }
+  };
+
   void AppendToLine(absl::string_view frame);
   void CloseBatch();
   void MoveOne();
@@ -58,7 +67,7 @@ class Outbox {
   ByteQueue line_;     // Frames with their prefix.
   std::string batch_;  // The frame that collects this turn's messages.
   bool batch_has_payload_ = false;
-  std::deque<std::string> waiting_;  // Frames without prefix, of payloads.
+  std::deque<Waiting> waiting_;
   size_t waiting_bytes_ = 0;
   bool joinable_ = false;  // Whether the last one is of messages.
   size_t cut_ = 0;         // So much of the first one has gone into the line.

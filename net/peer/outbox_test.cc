@@ -27,8 +27,9 @@ Message Numbered(uint64_t seq, size_t payload_bytes) {
 
 void Add(uint64_t seq, size_t payload_bytes, Outbox& outbox) {
   std::string encoded;
-  AppendMessage(Numbered(seq, payload_bytes), encoded);
-  outbox.Add(encoded, payload_bytes > 0);
+  const Message message = Numbered(seq, payload_bytes);
+  AppendMessageHead(message, encoded);
+  outbox.Add(encoded, message.payload, payload_bytes > 0);
 }
 
 // What the other side reads of all that is in the outbox, if it gets `step` bytes at a

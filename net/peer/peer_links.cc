@@ -248,7 +248,7 @@ void Mesh::Send(NodeSet to, const Message& message) {
   }
   if (takers.empty()) return;
   encoded_.clear();
-  AppendMessage(message, encoded_);
+  AppendMessageHead(message, encoded_);
   for (const NodeId node : takers) {
     Peer& peer = PeerOf(node);
     if (peer.link->Queue(message, encoded_)) {
@@ -541,6 +541,7 @@ absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
     peer.link->CountInto(&peer.stats);
   }
   claims_.Begin(node, theirs.process);
+  peer.stats.needs_no_echo = theirs.needs_no_echo;
   BecomeUp(node);
   return absl::OkStatus();
 }
@@ -675,6 +676,7 @@ void Mesh::BecomeUp(NodeId node) {
 }
 
 void Mesh::BecomeDown(NodeId node) {
+  PeerOf(node).stats.needs_no_echo = false;
   up_.Erase(node);
   loop_->Cancel(std::exchange(PeerOf(node).old_key, TimerId()));
   claims_.End(node);

@@ -71,6 +71,8 @@ class Peers {
     mail_.Forget(peer);
     waiting_.Erase(peer);
     has_reported_.Erase(peer);
+    echoless_ = links().Stats(peer).needs_no_echo ? echoless_.With(peer)
+                                                  : echoless_.Without(peer);
   }
   // Linked peers whose replicas do not run yet. For this node's replica they are down.
   NodeSet waiting() const { return waiting_; }
@@ -99,6 +101,8 @@ class Peers {
   void SetMembers(const Keys& keys, NodeSet rekeyed);
 
  private:
+  void SendOnLinks(NodeSet to, const Message& message);
+
   const NodeConfig& config_;
   // Of the configuration file. All nodes enter an epoch at once, and must still find each other.
   const std::string initial_addresses_ = AddressesDigest(config_);
@@ -106,15 +110,15 @@ class Peers {
   Narrator& narrator_;
   std::unique_ptr<PeerLinks> links_;
   std::unique_ptr<QuorumGate> quorum_;
-  ObserverMail mail_{[this](NodeSet to, const Message& message) {
-    links().Send(to, message);
-  }};
+  ObserverMail mail_{
+      [this](NodeSet to, const Message& message) { SendOnLinks(to, message); }};
   VotePacer votes_{[this](NodeSet to, const Message& message) {
     mail_.Send(to, message, loop_.now());
   }};
   std::unique_ptr<Finder> finder_;
   NodeSet waiting_;
   NodeSet has_reported_;
+  NodeSet echoless_;  // See core/ordered/echo.h.
 };
 
 }  // namespace distdb
