@@ -113,9 +113,13 @@ std::optional<Reclaim> Reclaimer::Poll(Time now, bool is_refused) {
     reclaim.wants_snapshot = AsksNow(now, is_short);
   } else {
     pause_ = kPauseMin;
-    // Other voters' requests may add snapshots just after the one that has freed the space.
-    if (HasShrunk() && now >= writing_at_ + kPauseMin) peak_data_bytes_ = 0;
     peak_data_bytes_ = std::max(peak_data_bytes_, DataBytes());
+    if (HasShrunk()) followed_at_ = std::min(followed_at_, now);
+  }
+  // Other voters' requests may add snapshots just after the one that has freed the space.
+  if (now - kPauseMin >= followed_at_) {
+    peak_data_bytes_ = DataBytes();
+    followed_at_ = kNever;
   }
   if (!is_short && !reclaim.wants_snapshot) return std::nullopt;
   return reclaim;

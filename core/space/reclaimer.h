@@ -75,6 +75,8 @@ class Reclaimer {
   // Between snapshots. It doubles while these free nothing, as when a peer needs an older one.
   Duration pause_ = kPauseMin;
   Asked asked_;
+  Time followed_at_ =
+      kNever;  // When the log had followed the present shrinking.
   uint64_t peak_data_bytes_ =
       0;  // Since the log has last followed a shrinking.
 };
