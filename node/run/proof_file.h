@@ -36,7 +36,7 @@ class ProofFiles {
               return [files = files_] {
                 absl::Status status;
                 for (const auto& [path, bytes] : files)
-                  status.Update(ReplaceFile(path, bytes));
+                  status.Update(ReplaceFile(path, bytes, {.mode = 0666}));
                 return status;
               };
             },
