@@ -23,6 +23,8 @@ constexpr Duration kOverloadedAfter = kSecond;
 constexpr Duration kOverloadShownFor = 5 * kSecond;
 // A write that has timed out may never be applied here, so it keeps its room only this long.
 constexpr int kTimeoutsUntilLost = 8;
+// Then the queue may grow again, since its clients may merely be waiting for their responses.
+constexpr int kTimeoutsMarked = 6;
 
 absl::Status GivenUp() {
   return absl::ResourceExhaustedError(
@@ -86,10 +88,16 @@ Time Admission::ExpiryOf(const WaitingWrite& write) const {
   if (came >= shedding_until_) return DeadlineOf(write) - least;
   // Some writes are refused anyway, so the others should not miss narrowly. For a connection that
   // offers too much, a long queue would only add latency.
-  const Duration ample = ordinary_.queue.IsMarked(write.connection)
-                             ? timeout * 3 / 4
-                             : std::min(TimeToCommit(), timeout / 3);
+  const Duration ample =
+      IsMarked(write) ? timeout * 3 / 4 : std::min(TimeToCommit(), timeout / 3);
   return DeadlineOf(write) - std::max(least, ample);
+}
+
+// Clients state what is left of their timeout, so equal ones differ a little.
+bool Admission::IsMarked(const WaitingWrite& write) const {
+  const FairQueue::Mark mark = ordinary_.queue.MarkOf(write.connection);
+  return !write.is_urgent && write.request.came < mark.until &&
+         TimeoutOf(write) <= mark.timeout / 4 * 5;
 }
 
 Duration Admission::TimeToCommit() const {
@@ -115,8 +123,8 @@ void Admission::Add(Request write, const Sender& sender, Time now) {
   if (lane.queue.empty() && HasRoom(lane, bytes, sender.space_cost))
     return Admit(lane, std::move(write), bytes, sender.space_cost);
   WaitingWrite waiting{
-      std::move(write),    sender.connection, bytes,
-      sender.has_deadline, sender.user,       sender.space_cost};
+      std::move(write), sender.connection, bytes,           sender.has_deadline,
+      sender.user,      sender.space_cost, sender.is_urgent};
   if (!HasMemory(lane, waiting)) return Shed(lane, waiting, now);
   const Time expiry = ExpiryOf(waiting);
   lane.queue.Add(std::move(waiting), expiry);
@@ -140,7 +148,7 @@ void Admission::Refuse(const WaitingWrite& write, const absl::Status& why) {
 
 void Admission::Shed(Lane& lane, const WaitingWrite& write, Time now) {
   if (!pause_.ok()) return Refuse(write, pause_);
-  if (&lane == &ordinary_ && write.space_cost > space_.lone_max) {
+  if (!write.is_urgent && write.space_cost > space_.lone_max) {
     return Refuse(
         write,
         absl::UnavailableError(
@@ -148,9 +156,12 @@ void Admission::Shed(Lane& lane, const WaitingWrite& write, Time now) {
   }
   ++refusals_;
   shedding_until_ = overloaded_until_;
-  // A shorter backlog may still clear by itself.
-  if (now - 2 * std::max(request_timeout_, TimeoutOf(write)) >= backlog_since_)
-    lane.queue.Mark(write.connection);
+  // A shorter backlog may still clear by itself. The refusals that a mark causes do not renew it.
+  const Duration timeout = TimeoutOf(write);
+  if (now - 2 * timeout >= backlog_since_ &&
+      now - write.request.came > timeout / 2 && !IsMarked(write))
+    lane.queue.SetMark(write.connection,
+                       {timeout, now + kTimeoutsMarked * timeout});
   const bool is_stalled =
       progress_at_ <= write.request.came && now > write.request.came;
   Refuse(write, absl::ResourceExhaustedError(

@@ -118,6 +118,7 @@ class Admission {
   Time DeadlineOf(const WaitingWrite& write) const;
   // After this, too little time is left to commit the write.
   Time ExpiryOf(const WaitingWrite& write) const;
+  bool IsMarked(const WaitingWrite& write) const;
   Duration TimeToCommit() const;
   // Refuses a write whose client has given up.
   void Drop(Lane& lane, WriteId id);

@@ -285,17 +285,26 @@ TEST_F(AdmissionTest, ASlowPhaseThatEndsBeforeTheDeadlinesRefusesNothing) {
   }
 }
 
-TEST_F(AdmissionTest, AFewMissedDeadlinesCauseNoFurtherRefusals) {
-  for (const int after_ms : {100, 400, 700}) {
-    // A write behind this burst waits longer than its deadline allows.
-    clients_ = {{}};
-    Run(30 * kSecond);
-    for (int i = 0; i < 800; ++i) Send(0);
-    Run(after_ms * kMillisecond);
-    Send(0, /*timeout=*/kSecond);
-    Run(kTimeout);
-    EXPECT_EQ(clients_[0].tally.refused, 1) << after_ms;
+// 600 clients each wait 3 s for their response, and then write again.
+TEST_F(AdmissionTest, NoMissedDeadlineMakesAClosedLoopFailForGood) {
+  clients_ = {{}};
+  const auto refused_in = [&](Duration time) {
+    int refused = 0;
+    for (; time > 0; time -= kMillisecond) {
+      while (nodes_[0].queued_writes() + flying_.size() < 600) Send(0);
+      Run(kMillisecond);
+      refused += clients_[0].tally.refused;
+    }
+    return refused;
+  };
+  EXPECT_EQ(refused_in(20 * kSecond), 0);
+  for (const Duration timeout : {kTimeout / 25, kTimeout / 2}) {
+    Send(0, timeout);
+    EXPECT_EQ(refused_in(20 * kSecond), 1) << timeout;
   }
+  free_at_ = now_ + 3 * kSecond;
+  EXPECT_GT(refused_in(9 * kTimeout), 0);
+  EXPECT_EQ(refused_in(20 * kSecond), 0);
 }
 
 TEST_F(AdmissionTest, WithoutOverloadAWriteWaitsUntilOnlyTheBaselineIsLeft) {
@@ -491,7 +500,9 @@ TEST_F(AdmissionTest, PingsShowALongerRouteButNotTheWindowsOwnQueue) {
 TEST_F(AdmissionTest,
        UnderLastingOverloadAWriteIsRefusedLongBeforeItsDeadline) {
   for (const int per_second : {300, 1'000}) {
-    clients_ = {{.per_second = per_second}};
+    clients_ = {{}};
+    Run(30 * kSecond);
+    clients_[0].per_second = per_second;
     Run(30 * kSecond);
     EXPECT_LE(nodes_[0].queued_writes(),
               static_cast<size_t>(per_second * (kTimeout / 4) / kSecond) + 1);

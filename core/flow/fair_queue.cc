@@ -29,14 +29,14 @@ const WaitingWrite* FairQueue::FirstOf(uint64_t connection) const {
                                      : &found->second.entries.front().write;
 }
 
-bool FairQueue::IsMarked(uint64_t connection) const {
+FairQueue::Mark FairQueue::MarkOf(uint64_t connection) const {
   const auto found = connections_.find(connection);
-  return found != connections_.end() && found->second.is_marked;
+  return found == connections_.end() ? Mark() : found->second.mark;
 }
 
-void FairQueue::Mark(uint64_t connection) {
+void FairQueue::SetMark(uint64_t connection, const Mark& mark) {
   const auto found = connections_.find(connection);
-  if (found != connections_.end()) found->second.is_marked = true;
+  if (found != connections_.end()) found->second.mark = mark;
 }
 
 std::vector<WriteId> FairQueue::Select(

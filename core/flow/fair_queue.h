@@ -36,6 +36,7 @@ struct WaitingWrite {
   bool has_deadline = false;
   std::optional<std::string> user;
   uint64_t space_cost = 0;
+  bool is_urgent = false;
   bool is_deferred = false;
 };
 
@@ -69,9 +70,14 @@ class FairQueue {
   // Removes a write at no cost to its connection.
   WaitingWrite Remove(const WriteId& id);
 
-  // A mark that lasts until the connection has no write here.
-  bool IsMarked(uint64_t connection) const;
-  void Mark(uint64_t connection);
+  // Says that writes with up to that timeout have missed it. The mark ends at `until`, or when the
+  // connection has no write here.
+  struct Mark {
+    Duration timeout = 0;
+    Time until;
+  };
+  Mark MarkOf(uint64_t connection) const;
+  void SetMark(uint64_t connection, const Mark& mark);
 
  private:
   using Timers = std::multimap<Time, WriteId>;
@@ -88,7 +94,7 @@ class FairQueue {
     uint64_t served_at = 0;  // In virtual time.
     Turns::iterator turn;
     std::list<uint64_t>::iterator age;
-    bool is_marked = false;
+    Mark mark;
   };
 
   void Schedule(uint64_t number, Connection& connection);
