@@ -239,8 +239,10 @@ void Admission::NoteAnswered(const Reply& reply, Time now) {
   } else if (has_committed) {
     progress_at_ = now;
     timed_out_bytes_ = 0;  // Writes commit in order.
-    if (!is_urgent && now - kOverloadedAfter >= backlog_since_)
+    if (!is_urgent && now - kOverloadedAfter >= backlog_since_) {
       overloaded_until_ = now + kOverloadShownFor;
+      if (now < shedding_until_) shedding_until_ = overloaded_until_;
+    }
     if (timed_.has_value()) timed_->round.own_bytes += bytes;
   }
   if (!timed_.has_value() || timed_->id != id) return;

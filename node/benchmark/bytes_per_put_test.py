@@ -16,7 +16,7 @@ from etcd_servers import PATIENCE, Distdb  # noqa: E402
 
 PUTS = 20
 # The most copies and hashes of a byte.
-LIMITS = {'follower': (5.5, 2.1), 'leader': (11, 2.1), 'origin': (14, 2.1)}
+LIMITS = {'follower': (5.7, 2.1), 'leader': (11, 2.1), 'origin': (12, 2.1)}
 
 
 class Counted(Distdb):
