@@ -24,7 +24,7 @@ constexpr Duration kOverloadShownFor = 5 * kSecond;
 // A write that has timed out may never be applied here, so it keeps its room only this long.
 constexpr int kTimeoutsUntilLost = 8;
 // Then the queue may grow again, since its clients may merely be waiting for their responses.
-constexpr int kTimeoutsMarked = 6;
+constexpr int kTimeoutsOfShedding = 6;
 
 absl::Status GivenUp() {
   return absl::ResourceExhaustedError(
@@ -155,13 +155,15 @@ void Admission::Shed(Lane& lane, const WaitingWrite& write, Time now) {
             "the disk is full: writes resume when a snapshot has freed space"));
   }
   ++refusals_;
-  shedding_until_ = overloaded_until_;
-  // A shorter backlog may still clear by itself. The refusals that a mark causes do not renew it.
   const Duration timeout = TimeoutOf(write);
-  if (now - 2 * timeout >= backlog_since_ &&
-      now - write.request.came > timeout / 2 && !IsMarked(write))
-    lane.queue.SetMark(write.connection,
-                       {timeout, now + kTimeoutsMarked * timeout});
+  if (IsOverloaded(now) && now >= ExpiryOf(write)) {
+    // The early refusals that follow must not prolong this.
+    if (write.request.came >= shedding_until_)
+      shedding_until_ = now + kTimeoutsOfShedding * timeout;
+    // A shorter backlog may still clear by itself.
+    if (now - 2 * timeout >= backlog_since_ && !IsMarked(write))
+      lane.queue.SetMark(write.connection, {timeout, shedding_until_});
+  }
   const bool is_stalled =
       progress_at_ <= write.request.came && now > write.request.came;
   Refuse(write, absl::ResourceExhaustedError(
@@ -239,10 +241,8 @@ void Admission::NoteAnswered(const Reply& reply, Time now) {
   } else if (has_committed) {
     progress_at_ = now;
     timed_out_bytes_ = 0;  // Writes commit in order.
-    if (!is_urgent && now - kOverloadedAfter >= backlog_since_) {
+    if (!is_urgent && now - kOverloadedAfter >= backlog_since_)
       overloaded_until_ = now + kOverloadShownFor;
-      if (now < shedding_until_) shedding_until_ = overloaded_until_;
-    }
     if (timed_.has_value()) timed_->round.own_bytes += bytes;
   }
   if (!timed_.has_value() || timed_->id != id) return;

@@ -150,7 +150,8 @@ class Admission {
   // The arrival of the last write that was abandoned shortly before its turn.
   std::optional<Time> abandoned_arrival_;
   Time overloaded_until_;
-  Time shedding_until_;  // Of an overload in which a write was refused.
+  Time
+      shedding_until_;  // After a write has missed its deadline in an overload.
   uint64_t refusals_ = 0;
   std::vector<Request> admitted_;
   std::vector<Reply> refused_;

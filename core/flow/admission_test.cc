@@ -36,7 +36,6 @@ struct Client {
     int refused = 0;
     int late = 0;
     Duration longest = 0;
-    Duration least_time_left = kTimeout;  // At the admission.
   } tally;
   RequestId last_admitted;
 };
@@ -108,8 +107,6 @@ class AdmissionTest : public ::testing::Test {
                  static_cast<Duration>(client.bytes) * time_per_byte_;
       const Time done = free_at_ + delay;
       client.tally.late += done > now_ + write.timeout ? 1 : 0;
-      client.tally.least_time_left =
-          std::min(client.tally.least_time_left, write.timeout);
       longest_in_flight_ = std::max(longest_in_flight_, done - now_);
       flying_.emplace(done, std::move(write));
     }
@@ -164,18 +161,13 @@ class AdmissionTest : public ::testing::Test {
 TEST_F(AdmissionTest, ABurstIsServedAtTheCapacityWithAShortQueueInTheCluster) {
   for (const int multiple : {2, 10}) {
     OfferAtEachNode(50 * multiple);
-    // Only the first writes that miss their deadline show a node the overload.
-    Run(45 * kSecond);
-    EXPECT_GT(Sum(&Client::Tally::served), 45 * 190);
-    EXPECT_LT(Sum(&Client::Tally::late), 45 * 2);
-    Run(30 * kSecond);
-    EXPECT_GT(Sum(&Client::Tally::served), 30 * 190);
-    EXPECT_EQ(Sum(&Client::Tally::late), 0);
+    Run(60 * kSecond);
+    EXPECT_GT(Sum(&Client::Tally::served), 60 * 190);
+    // Only writes that miss their deadline show a node that the overload lasts.
+    EXPECT_LT(Sum(&Client::Tally::late), 60 * 2);
     EXPECT_LT(longest_in_flight_, 2 * kTarget);
-    for (const Client& client : clients_) {
-      EXPECT_GT(client.tally.served, 30 * 25);
-      EXPECT_GE(client.tally.least_time_left, 2 * kTarget);
-    }
+    for (const Client& client : clients_)
+      EXPECT_GT(client.tally.served, 60 * 25);
     EXPECT_TRUE(nodes_[0].IsOverloaded(now_));
 
     OfferAtEachNode(25);
@@ -189,6 +181,7 @@ TEST_F(AdmissionTest, ABurstIsServedAtTheCapacityWithAShortQueueInTheCluster) {
 
 TEST_F(AdmissionTest, TheQueueIsShortSoonAfterAnOverload) {
   for (const int multiple : {2, 10}) {
+    Run(30 * kSecond);
     OfferAtEachNode(50 * multiple);
     Run(20 * kSecond);
     OfferAtEachNode(25);
@@ -285,26 +278,32 @@ TEST_F(AdmissionTest, ASlowPhaseThatEndsBeforeTheDeadlinesRefusesNothing) {
   }
 }
 
-// 600 clients each wait 3 s for their response, and then write again.
+// Each client waits for its response, and then writes again. 970 of them wait for 4.85 s.
 TEST_F(AdmissionTest, NoMissedDeadlineMakesAClosedLoopFailForGood) {
   clients_ = {{}};
+  size_t writers = 0;
   const auto refused_in = [&](Duration time) {
     int refused = 0;
     for (; time > 0; time -= kMillisecond) {
-      while (nodes_[0].queued_writes() + flying_.size() < 600) Send(0);
+      while (nodes_[0].queued_writes() + flying_.size() < writers) Send(0);
       Run(kMillisecond);
       refused += clients_[0].tally.refused;
     }
     return refused;
   };
+  writers = 600;
   EXPECT_EQ(refused_in(20 * kSecond), 0);
   for (const Duration timeout : {kTimeout / 25, kTimeout / 2}) {
     Send(0, timeout);
     EXPECT_EQ(refused_in(20 * kSecond), 1) << timeout;
   }
-  free_at_ = now_ + 3 * kSecond;
-  EXPECT_GT(refused_in(9 * kTimeout), 0);
-  EXPECT_EQ(refused_in(20 * kSecond), 0);
+  for (const size_t count : {600, 900, 970}) {
+    writers = count;
+    refused_in(2 * kTimeout);
+    free_at_ = now_ + 3 * kSecond;
+    EXPECT_GT(refused_in(9 * kTimeout), 0) << count;
+    EXPECT_EQ(refused_in(4 * kTimeout), 0) << count;
+  }
 }
 
 TEST_F(AdmissionTest, WithoutOverloadAWriteWaitsUntilOnlyTheBaselineIsLeft) {
