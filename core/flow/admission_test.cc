@@ -278,7 +278,7 @@ TEST_F(AdmissionTest, ASlowPhaseThatEndsBeforeTheDeadlinesRefusesNothing) {
   }
 }
 
-// Each client waits for its response, and then writes again. 970 of them wait for 4.85 s.
+// Each client waits for its response, and then writes again. 985 of them wait for over 4.9 s.
 TEST_F(AdmissionTest, NoMissedDeadlineMakesAClosedLoopFailForGood) {
   clients_ = {{}};
   size_t writers = 0;
@@ -297,7 +297,7 @@ TEST_F(AdmissionTest, NoMissedDeadlineMakesAClosedLoopFailForGood) {
     Send(0, timeout);
     EXPECT_EQ(refused_in(20 * kSecond), 1) << timeout;
   }
-  for (const size_t count : {600, 900, 970}) {
+  for (const size_t count : {600, 900, 985}) {
     writers = count;
     refused_in(2 * kTimeout);
     free_at_ = now_ + 3 * kSecond;
