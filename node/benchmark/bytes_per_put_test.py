@@ -62,8 +62,8 @@ class BytesPerPutTest(unittest.TestCase):
                 cluster.put(nodes['origin'], key, size)
             for role, node in nodes.items():
                 self.assertTrue(cluster.has(node, key))
-                copied, hashed = ((now - then) / PUTS / size
-                                  for now, then in zip(cluster.counts(node), before[role]))
+                pairs = zip(cluster.counts(node), before[role], strict=True)
+                copied, hashed = ((now - then) / PUTS / size for now, then in pairs)
                 print(f'{size} bytes at the {role}: {copied:.1f} copies, {hashed:.1f} hashes')
                 with self.subTest(size=size, role=role):
                     self.assertTrue(1 <= copied <= LIMITS[role][0], copied)
