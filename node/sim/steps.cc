@@ -40,6 +40,19 @@ void WrappedAppend(const Message& message, std::string& frame) {
   RealAppend(message, frame);
 }
 
+absl::string_view RealAppendHead(
+    const Message& message,
+    std::string& frame) asm("__real_" DISTDB_APPEND_HEAD_SYMBOL);
+absl::string_view WrappedAppendHead(
+    const Message& message,
+    std::string& frame) asm("__wrap_" DISTDB_APPEND_HEAD_SYMBOL);
+
+absl::string_view WrappedAppendHead(const Message& message,
+                                    std::string& frame) {
+  for (StepObserver* const each : Observers()) each->BeforeSend(message);
+  return RealAppendHead(message, frame);
+}
+
 std::string EncodeUnobserved(const Message& message) {
   std::string bytes;
   RealAppend(message, bytes);

@@ -1,5 +1,5 @@
 // Shows observers each step of each replica in the program, and each message that leaves for a
-// peer. The linker's --wrap puts them before Replica::Step and AppendMessage.
+// peer. The linker's --wrap puts them before Replica::Step, AppendMessage and AppendMessageHead.
 
 #ifndef DISTDB_NODE_SIM_STEPS_H_
 #define DISTDB_NODE_SIM_STEPS_H_
