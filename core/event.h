@@ -171,6 +171,8 @@ struct Reclaim {
     kNone,
     // Retain nothing for lagging members that a snapshot covers. They then need a state transfer.
     kShort,
+    // No further snapshot fits, until a Reclaim names a lesser need.
+    kOut,
     // The disk has long had no room, so do not wait for peers that download or attest a snapshot.
     kStuck,
   };

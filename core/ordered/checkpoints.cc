@@ -29,8 +29,10 @@ constexpr int kMandatoryRank = 64;
 
 }  // namespace
 
-bool Checkpoints::CanStart(bool soon) const {
-  return (writer_.MayBegin() || (soon && writer_.IsSettling())) &&
+bool Checkpoints::CanStart(bool is_optional) const {
+  return (is_optional
+              ? has_room_ && (writer_.MayBegin() || writer_.IsSettling())
+              : writer_.MayBegin()) &&
          !transfer_.IsVerified() && !node_.configuration.IsJoining() &&
          !node_.configuration.pending().has_value();
 }
@@ -39,7 +41,7 @@ void Checkpoints::NoteApplied(const Entry& entry, uint64_t bytes_before) {
   DISTDB_CHECK(!is_due_, "no entry is applied while a checkpoint is due");
   applied_at_ = node_.now;
   // New checkpoints would displace one that is being downloaded.
-  if (requests_.NoteApplied(entry) && CanStart(/*soon=*/true) &&
+  if (requests_.NoteApplied(entry) && CanStart(/*is_optional=*/true) &&
       !store_.IsTransferring(log_.entries().base(), node_.now, IdleTime(),
                              node_.RetryInterval())) {
     is_due_ = true;
@@ -52,7 +54,7 @@ void Checkpoints::NoteApplied(const Entry& entry, uint64_t bytes_before) {
   // Only a checkpoint that 2f + 1 share frees the log, so a node also takes one for the others.
   if (writer_.IsWorthwhile() || IsLatestUnstable() ||
       !attestations_.VotersAfter(latest_index()).empty()) {
-    is_due_ = CanStart(/*soon=*/true);
+    is_due_ = CanStart(/*is_optional=*/true);
     if (is_due_) rank_ = kOptionalRank;
   }
 }
@@ -122,6 +124,7 @@ Time Checkpoints::NextDeadline() const {
 
 void Checkpoints::HandleReclaim(const Reclaim& reclaim, Effects& effects) {
   if (reclaim.is_urgent) writer_.Hurry();
+  has_room_ = reclaim.need < Reclaim::Need::kOut;
   // Peers cause checkpoints too, and the disk may have no room for a second one.
   if (reclaim.is_short() || !node_.configuration.IsVoter())
     short_until_ = node_.now + CheckpointRequests::kPeriod;

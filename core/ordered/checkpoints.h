@@ -136,8 +136,8 @@ class Checkpoints {
   void Fields(auto& archive) {
     archive(compactor_, store_, is_due_, rank_, writing_, state_, sum_,
             pieces_written_, requested_since_, last_request_at_,
-            taken_on_request_, applied_at_, requests_, short_until_, sheds_,
-            shed_index_, pinned_, pinned_if_shed_, discarded_,
+            taken_on_request_, applied_at_, requests_, short_until_, has_room_,
+            sheds_, shed_index_, pinned_, pinned_if_shed_, discarded_,
             next_pinned_if_shed_, forced_index_);
   }
 
@@ -146,8 +146,8 @@ class Checkpoints {
   Duration IdleTime() const { return 4 * node_.config.resend_interval_max; }
   bool IsMandatory(const Entry& entry) const;
   void Take(int rank);
-  // With `soon`, the previous checkpoint may still be on its way to the disk.
-  bool CanStart(bool soon = false) const;
+  // An optional one must fit, and may follow one that is still on its way to the disk.
+  bool CanStart(bool is_optional = false) const;
   void Start(const State& state, bool is_local, Effects& effects);
   void Abort();
   bool MayRequest() const;
@@ -186,6 +186,7 @@ class Checkpoints {
   int rank_ = 0;  // Of the checkpoint that is due or being written.
   // Until then this node is short of space, and keeps no entries before a stable checkpoint.
   Time short_until_;
+  bool has_room_ = true;  // For another checkpoint.
   // Of the latest checkpoint: its index if the entries up to it are shed, and the first record that
   // recovery from it needs, with and without those entries.
   Index shed_index_ = 0;

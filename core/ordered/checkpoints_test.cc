@@ -5,6 +5,7 @@
 #include <string>
 
 #include "core/ordered/component_test_util.h"
+#include "core/store/batch.h"
 #include "core/store/entries_codec.h"
 #include "core/store/store.h"
 
@@ -43,6 +44,20 @@ TEST_F(CheckpointsTest, NoneIsTakenThatACommittedReadmissionWouldReplace) {
   log_.ApplyNext();
   checkpoints_.TakeHere();
   EXPECT_TRUE(checkpoints_.IsDue());
+}
+
+TEST_F(CheckpointsTest, ARequestedOneBeginsOnlyIfItFits) {
+  const Entry request{
+      .life = 1,
+      .instance = {node_.config.epoch, NodeId(2), Seq(1)},
+      .payload = Payload(EmptyBatch(Timestamp(1)) +
+                         std::string(sizeof(Signature::bytes), 's'))};
+  using enum Reclaim::Need;
+  for (const Reclaim::Need need : {kStuck, kOut, kShort}) {
+    checkpoints_.HandleReclaim({need}, effects_);
+    checkpoints_.NoteApplied(request, 0);
+    EXPECT_EQ(checkpoints_.IsDue(), need == kShort);
+  }
 }
 
 TEST_F(CheckpointsTest, NoRecordIsDiscardedWithoutACheckpoint) {

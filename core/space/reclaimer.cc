@@ -66,21 +66,20 @@ std::optional<Reclaim> Reclaimer::Poll(Time now, bool is_refused) {
   const bool is_writing = replica_.replicator().IsWritingSnapshot();
   if (is_writing || writing_at_ == kNever) writing_at_ = now;
   const bool has_ended = std::exchange(was_writing_, is_writing) && !is_writing;
-  const bool has_filled =
-      !std::exchange(was_refused_, is_refused) && is_refused;
   if (log_.bytes() < std::exchange(log_bytes_, log_.bytes())) {
     pause_ = kPauseMin;
     has_freed_ = true;
   }
   has_freed_ &= !is_writing;
   Update();
+  const auto is_out = [&] { return is_refused || budget_.IsBelowFloor(); };
   if (is_writing && budget_.IsNearFloor() && !replica_.IsMakingRoom())
-    return Reclaim{.need = Reclaim::Need::kShort, .is_urgent = true};
+    return Reclaim{.need = TellShort(now, is_out()), .is_urgent = true};
   // Writes may be waiting for it.
   const bool is_wanted = budget_.WantsReclaiming();
   const bool is_news =
       (!std::exchange(was_wanted_, is_wanted) || has_freed_) && is_wanted;
-  if (now < due_at_ && !is_news && !has_ended && !has_filled &&
+  if (now < due_at_ && !is_news && !has_ended && is_out() == has_told_out_ &&
       log_.position() < position_ + log_.segment_bytes())
     return std::nullopt;
   due_at_ = now + kSecond;
@@ -96,19 +95,16 @@ std::optional<Reclaim> Reclaimer::Poll(Time now, bool is_refused) {
 
   const bool has_grown =
       std::exchange(position_, log_.position()) != log_.position();
-  const bool is_out = is_refused || budget_.IsBelowFloor();
   const bool makes_room = has_ended || (is_writing && has_grown);
-  stuck_since_ = is_out && !makes_room ? std::min(stuck_since_, now) : kNever;
-  const bool needs_room = budget_.WantsReclaiming() ||
-                          (is_out && log_.values().usage().freeable_bytes > 0);
+  stuck_since_ = is_out() && !makes_room ? std::min(stuck_since_, now) : kNever;
+  const bool needs_room =
+      budget_.WantsReclaiming() ||
+      (is_out() && log_.values().usage().freeable_bytes > 0);
   const bool wants_snapshot = needs_room || WantsSnapshot();
-  const bool is_short = needs_room || is_out || budget_.IsShort() ||
-                        (wants_snapshot && HasShrunk());
+  const bool is_short = needs_room || is_out() || has_told_out_ ||
+                        budget_.IsShort() || (wants_snapshot && HasShrunk());
   Reclaim reclaim;
-  if (is_short) {
-    reclaim.need = now - kStuckAfter >= stuck_since_ ? Reclaim::Need::kStuck
-                                                     : Reclaim::Need::kShort;
-  }
+  if (is_short) reclaim.need = TellShort(now, is_out());
   if (wants_snapshot) {
     reclaim.wants_snapshot = AsksNow(now, is_short);
   } else {
@@ -123,6 +119,13 @@ std::optional<Reclaim> Reclaimer::Poll(Time now, bool is_refused) {
   }
   if (!is_short && !reclaim.wants_snapshot) return std::nullopt;
   return reclaim;
+}
+
+Reclaim::Need Reclaimer::TellShort(Time now, bool is_out) {
+  has_told_out_ = is_out;
+  if (!is_out) return Reclaim::Need::kShort;
+  return now - kStuckAfter >= stuck_since_ ? Reclaim::Need::kStuck
+                                           : Reclaim::Need::kOut;
 }
 
 uint64_t Reclaimer::DataBytes() const {

@@ -47,6 +47,7 @@ class Reclaimer {
   };
 
   void Update();
+  Reclaim::Need TellShort(Time now, bool is_out);
   uint64_t DataBytes() const;
   // Most data is gone, so a state transfer costs a lagging member less than the log would.
   bool HasShrunk() const;
@@ -66,7 +67,7 @@ class Reclaimer {
   // At the last Poll.
   uint64_t log_bytes_ = 0;
   bool was_wanted_ = false;
-  bool was_refused_ = false;
+  bool has_told_out_ = false;
   bool was_writing_ = false;
   // When a snapshot was last under way, or else the first Poll: an election should not come
   // between the records of one.

@@ -224,9 +224,9 @@ void Chronicle::Describe(const Event& event, NodeId node,
   } else if (const auto* reclaim = std::get_if<Reclaim>(&event)) {
     text = absl::StrCat(
         reclaim->wants_snapshot ? "is asked for a snapshot, and " : "",
-        reclaim->need == Reclaim::Need::kStuck ? "is out of disk space"
-        : reclaim->is_short()                  ? "is short of disk space"
-                                               : "has disk space left");
+        reclaim->need >= Reclaim::Need::kOut ? "is out of disk space"
+        : reclaim->is_short()                ? "is short of disk space"
+                                             : "has disk space left");
   } else if (const auto* up = std::get_if<PeerUp>(&event)) {
     text = absl::StrCat("has a channel to ", sim::Describe(up->peer));
   } else if (const auto* down = std::get_if<PeerDown>(&event)) {
