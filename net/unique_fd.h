@@ -5,7 +5,10 @@
 
 #include <unistd.h>
 
+#include <cerrno>
 #include <utility>
+
+#include "absl/strings/string_view.h"
 
 namespace distdb {
 
@@ -22,6 +25,17 @@ class UniqueFd {
 
   int get() const { return fd_; }
   bool is_open() const { return fd_ >= 0; }
+
+  // For a descriptor that blocks. If it returns false, errno has the cause.
+  bool WriteWhole(absl::string_view bytes) const {
+    while (!bytes.empty()) {
+      const ssize_t written = write(fd_, bytes.data(), bytes.size());
+      if (written < 0 && errno == EINTR) continue;
+      if (written < 0) return false;
+      bytes.remove_prefix(static_cast<size_t>(written));
+    }
+    return true;
+  }
 
   // The caller closes it.
   int Release() { return std::exchange(fd_, -1); }

@@ -36,8 +36,7 @@ void Outbox::Add(absl::string_view head, const Payload& payload, bool is_bulk) {
   const bool joins = joinable_ && waiting_.size() > (cut_ > 0 ? 1 : 0) &&
                      waiting_.back().size() + size <= kPartBytes;
   if (size > kPartBytes) {
-    // Or a slow link would keep stored values from being deleted.
-    waiting_.push_back({std::string(head), payload.WithoutValues()});
+    waiting_.push_back({std::string(head), payload});
   } else {
     if (!joins) waiting_.emplace_back();
     absl::StrAppend(&waiting_.back().head, head, payload.bytes());

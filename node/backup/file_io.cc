@@ -124,13 +124,7 @@ bool OutputFile::TakeName() const {
 }
 
 absl::Status OutputFile::Write(absl::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = write(fd_.get(), bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return Failed("write");
-    bytes.remove_prefix(static_cast<size_t>(written));
-  }
-  return absl::OkStatus();
+  return fd_.WriteWhole(bytes) ? absl::OkStatus() : Failed("write");
 }
 
 absl::Status OutputFile::Failed(absl::string_view doing) const {

@@ -76,7 +76,7 @@ absl::Status WriteNewFile(const std::string& path, const std::string& text,
         path, " already exists; choose another path, or remove it first"));
   }
   if (!file.is_open()) return FileError(path, errno, "cannot write this file");
-  if (!WriteWhole(file, text) || fsync(file.get()) != 0) {
+  if (!file.WriteWhole(text) || fsync(file.get()) != 0) {
     const int error = errno;
     unlink(path.c_str());  // Half of it would stand in the way of the next try.
     return FileError(path, error, "cannot write this file");
@@ -92,16 +92,6 @@ std::string ContentsOf(const std::string& path) {
   std::stringstream bytes;
   bytes << std::ifstream(path, std::ios::binary).rdbuf();
   return bytes.str();
-}
-
-bool WriteWhole(const UniqueFd& file, absl::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = write(file.get(), bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return false;
-    bytes.remove_prefix(static_cast<size_t>(written));
-  }
-  return true;
 }
 
 absl::StatusOr<std::string> ReadPrivateFile(const std::string& path,
@@ -152,7 +142,7 @@ absl::Status ReplaceFile(const std::string& path, const std::string& text,
   unlink(draft.c_str());  // One that a crash has left may have another mode.
   const UniqueFd file(
       open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, how.mode));
-  if (!file.is_open() || !WriteWhole(file, text) ||
+  if (!file.is_open() || !file.WriteWhole(text) ||
       (how.is_durable && fsync(file.get()) != 0) ||
       std::rename(draft.c_str(), path.c_str()) != 0) {
     const int error = errno;

@@ -14,14 +14,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "net/tls/keys.h"
-#include "net/unique_fd.h"
 
 namespace distdb {
 
 // Empty if it cannot be read.
 std::string ContentsOf(const std::string& path);
-// If it returns false, errno has the cause.
-bool WriteWhole(const UniqueFd& file, absl::string_view bytes);
 
 // Errors are one line that names the file and the mend: NotFound,
 // PermissionDenied when others can read it, InvalidArgument when it holds no

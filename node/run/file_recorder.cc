@@ -22,7 +22,6 @@
 #include "core/log/log_recovery.h"
 #include "core/recording/recording_format.h"
 #include "net/event_loop.h"
-#include "node/config/key_file.h"
 #include "node/log/leftover.h"
 
 namespace distdb {
@@ -194,7 +193,7 @@ absl::Status FileRecorder::OpenNext() {
 
 absl::Status FileRecorder::Append(const UniqueFd& file,
                                   RecordingWriter& writer) {
-  if (!WriteWhole(file, writer.Bytes()))
+  if (!file.WriteWhole(writer.Bytes()))
     return absl::ErrnoToStatus(errno, "cannot write");
   writer.Clear();
   return absl::OkStatus();
