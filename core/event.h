@@ -99,6 +99,7 @@ struct LoadFailed {
 
 struct PeerUp {
   NodeId peer;
+  bool takes_slices = true;  // See ordered/disseminator.h.
 };
 
 struct PeerDown {

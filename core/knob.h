@@ -71,7 +71,8 @@ namespace distdb {
   X(kSentValues, "sent_values", 1)                         \
   X(kCleanedValues, "cleaned_values", 1)                   \
   X(kApplyBytes, "apply_bytes", 32)                        \
-  X(kVerifiedItems, "verified_items", 1)
+  X(kVerifiedItems, "verified_items", 1)                   \
+  X(kSliceBytes, "slice_bytes", 40)
 // clang-format on
 
 enum class Knob : uint8_t {

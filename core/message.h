@@ -110,7 +110,10 @@ inline constexpr uint8_t kNumbers = 1 << 7;
   X(kCampaign, 43, "CAMPAIGN",  'm', kNumbers | kMayBeZero)                    \
   X(kDigests,  44, "DIGESTS",   'G', kNumbers | kMayBeZero | kPayload)         \
   X(kWant,     45, "WANT",      'U', kNumbers | kMayBeZero | kPayload)         \
-  X(kValues,   46, "VALUES",    'L', kNumbers | kMayBeZero | kPayload)
+  X(kValues,   46, "VALUES",    'L', kNumbers | kMayBeZero | kPayload)         \
+  X(kHeader,   47, "HEADER",    'F', kNumbers | kMayBeZero | kPayload)         \
+  X(kSlice,    48, "SLICE",     'I', kNumbers | kMayBeZero | kPayload)         \
+  X(kMissing,  49, "MISSING",   'M', kNumbers | kMayBeZero)
 // clang-format on
 
 enum class MessageKind : uint8_t {

@@ -252,6 +252,7 @@ void Replica::Step(const Event& event, Effects& effects) {
             replicator.HandleLoadFailed(failed.token, effects);
           },
           [&](const PeerUp& up) {
+            replicator.NoteTakesSlices(up.peer, up.takes_slices);
             replicator.HandlePeerUp(up.peer, effects);
             recovery_->HandlePeerUp(up.peer, effects);
           },

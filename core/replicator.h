@@ -100,6 +100,8 @@ class Replicator : public Streams {
   virtual void HandleReclaim(const Reclaim&, Effects&) {}
   virtual void HandlePeerUp(NodeId peer, Effects& effects) = 0;
   virtual void HandlePeerDown(NodeId peer) = 0;
+  // Comes before each HandlePeerUp; see PeerUp.
+  virtual void NoteTakesSlices(NodeId /*peer*/, bool /*takes*/) {}
   // For modes that send things again.
   virtual void HandleRoundTrip(NodeId /*peer*/, Duration /*time*/) {}
   virtual void HandleTransit(const Transit& /*transit*/) {}

@@ -142,7 +142,7 @@ void FieldsOf(Archive& archive, LoadFailed& failed) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, PeerUp& up) {
-  archive(up.peer);
+  archive(up.peer, up.takes_slices);
 }
 
 template <typename Archive>

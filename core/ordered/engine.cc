@@ -139,6 +139,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   reconfiguration_.Tick(effects);
   node_.wal.Tick(now, effects);
   normal_case_.Tick(effects);
+  reassembler_.Tick(effects);
   monitor_.Tick(effects);
   proposer_.Tick(effects);
   if (now >= ReadRoundAt()) {
@@ -191,7 +192,22 @@ void Engine::HandleMessage(NodeId from, const Message& message,
                  node_.log.commit_index() >= awaited_commit_) {
         RestartCatchUpTimer();
       }
+      if (from == node_.InstalledLeader())
+        reassembler_.NoteOrder(ReadNumbers<Order>(numbers).index);
       break;
+    case MessageKind::kHeader:
+    case MessageKind::kSlice: {
+      const std::optional<Message> order =
+          message.kind == MessageKind::kHeader
+              ? reassembler_.HandleHeader(from, message, effects)
+              : reassembler_.HandleSlice(from, message, effects);
+      if (order.has_value())
+        HandleMessage(node_.InstalledLeader(), *order, effects);
+      return;
+    }
+    case MessageKind::kMissing:
+      return normal_case_.disseminator().HandleMissing(
+          from, ReadNumbers<Missing>(numbers), effects);
     case MessageKind::kDigests:
       return fetcher_.HandleDigests(from, message, effects);
     case MessageKind::kSeal:
@@ -359,6 +375,7 @@ void Engine::HandlePersistFailed(Token token, Effects&) {
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   node_.peers.SetLink(peer, true);
+  normal_case_.disseminator().NoteLinks();
   certificates_.NoteLinkUp(peer, effects);
   if (!node_.others().Contains(peer)) return;  // It is no member.
   if (node_.configuration.IsJoining())
@@ -372,6 +389,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
 
 void Engine::HandlePeerDown(NodeId peer) {
   node_.peers.SetLink(peer, false);
+  normal_case_.disseminator().NoteLinks();
   monitor_.NoteLinkDown(peer);
 }
 
@@ -383,6 +401,7 @@ void Engine::HandleRoundTrip(NodeId peer, Duration time) {
 void Engine::HandleTransit(const Transit& transit) {
   if (fetcher_.IsLeaderSending()) leader_sent_at_ = node_.now;
   node_.peers.NoteTransit(transit);
+  normal_case_.disseminator().NoteLinks();
 }
 
 void Engine::HandleLetLead(NodeId node, Effects& effects) {
@@ -411,6 +430,7 @@ void Engine::Advance(Effects& effects) {
     StartView(effects);
   }
   if (!view_changer_.has_rejected()) monitor_.MaybeWithdraw(effects);
+  reassembler_.DropObsolete();
   monitor_.UnwatchOrdered();
   proposer_.AdvanceHeld(effects);
   normal_case_.RecordCommitIndex(effects);
@@ -673,8 +693,9 @@ Time Engine::CatchUpAt() const {
   const Time usual = behind_since_ + interval;
   if (fetcher_.target() != nullptr || transfer_.IsActive()) return usual;
   // Votes overtake entries. A Byzantine leader may only claim to send them, so the wait is bounded.
-  const Time arrival =
-      fetcher_.IsLeaderSending() ? kNever : leader_sent_at_ + interval;
+  const Time arrival = fetcher_.IsLeaderSending() || reassembler_.AwaitsNext()
+                           ? kNever
+                           : leader_sent_at_ + interval;
   return std::max(
       usual,
       std::min(arrival, behind_since_ + node_.config.raft.election_timeout));
@@ -698,7 +719,7 @@ Time Engine::NextDeadline() const {
                 readmission_.NextDeadline(), reconfiguration_.NextDeadline(),
                 read_fallback_.NextDeadline(), fetcher_.NextDeadline(),
                 checkpoints_.NextDeadline(), ReadRoundAt(), CatchUpAt(),
-                retransmit_at_}));
+                reassembler_.NextDeadline(), retransmit_at_}));
 }
 
 // --- Queries ---

@@ -40,6 +40,7 @@
 #include "core/ordered/read_fallback.h"
 #include "core/ordered/readmission.h"
 #include "core/ordered/reads.h"
+#include "core/ordered/reassembler.h"
 #include "core/ordered/reconfiguration.h"
 #include "core/ordered/state_transfer.h"
 #include "core/ordered/view_change_messages.h"
@@ -91,6 +92,9 @@ class Engine final : public Replicator {
   }
   void HandlePeerUp(NodeId peer, Effects& effects) override;
   void HandlePeerDown(NodeId peer) override;
+  void NoteTakesSlices(NodeId peer, bool takes) override {
+    node_.peers.NoteTakesSlices(peer, takes);
+  }
   void HandleRoundTrip(NodeId peer, Duration time) override;
   void HandleTransit(const Transit& transit) override;
 
@@ -144,8 +148,8 @@ class Engine final : public Replicator {
   void Load(FieldReader& reader) override;
 
   void Fields(auto& archive) {
-    archive(node_, reads_, view_changes_, monitor_, normal_case_, held_,
-            proposer_, read_fallback_, certificates_, readmission_,
+    archive(node_, reads_, view_changes_, monitor_, normal_case_, reassembler_,
+            held_, proposer_, read_fallback_, certificates_, readmission_,
             attestations_, transfer_, fetcher_, checkpoints_, view_changer_,
             reconfiguration_, has_ticked_, retransmit_at_, retransmit_interval_,
             is_behind_, behind_since_, awaited_commit_, leader_sent_at_,
@@ -202,6 +206,7 @@ class Engine final : public Replicator {
   LeaderMonitor monitor_{node_, view_changes_, &node_.views};
   NormalCase normal_case_{node_,        &node_.log, &node_.votes,
                           &node_.peers, &node_.wal, &monitor_};
+  Reassembler reassembler_{node_, monitor_, normal_case_};
   HeldWrites held_{node_};
   Proposer proposer_{node_, &node_.proposals, &held_, &normal_case_, &monitor_};
   ReadFallback read_fallback_{node_, &reads_, &proposer_};

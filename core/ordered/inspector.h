@@ -25,6 +25,7 @@ class Inspector {
   Duration timeout() const { return engine_.monitor_.Timeout(); }
   Notary notary() const { return engine_.node_.notary(); }
   const NormalCase& normal_case() const { return engine_.normal_case_; }
+  const Reassembler& reassembler() const { return engine_.reassembler_; }
   const LogFetcher& fetcher() const { return engine_.fetcher_; }
   const StateTransfer& transfer() const { return engine_.transfer_; }
   const HeldWrites& held() const { return engine_.held_; }

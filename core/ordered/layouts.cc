@@ -84,6 +84,14 @@ void EntryLayout(const Message& message, PayloadLayout& layout) {
   layout.Signature("signature", "origin");
 }
 
+void HeaderLayout(const Message&, PayloadLayout& layout) {
+  layout.Digest("content");
+}
+
+void SliceLayout(const Message&, PayloadLayout& layout) {
+  layout.Bytes("bytes", kToEnd);
+}
+
 void HeadLayout(const Message& message, PayloadLayout& layout) {
   DigestLayout(message, layout);
   layout.Signature("signature");

@@ -9,6 +9,8 @@
 namespace distdb::ordered {
 
 void EntryLayout(const Message& message, PayloadLayout& layout);
+void HeaderLayout(const Message& message, PayloadLayout& layout);
+void SliceLayout(const Message& message, PayloadLayout& layout);
 void HeadLayout(const Message& message, PayloadLayout& layout);
 void DigestLayout(const Message& message, PayloadLayout& layout);
 void ContentsLayout(const Message& message, PayloadLayout& layout);

@@ -38,6 +38,55 @@ struct Order {
   }
 };
 
+// The leader's ORDER of a write, with the payload's digest in place of the payload (disseminator.h).
+struct Header {
+  static constexpr MessageKind kKind = MessageKind::kHeader;
+  View view = 0;
+  uint32_t life = 0;
+  Index index = 0;
+  uint32_t bytes = 0;  // Of the payload.
+  uint32_t congestion_ms = 0;
+
+  template <typename List>
+  constexpr void Numbers(List& list) {
+    list("view", view);
+    list("life", life);
+    list("index", index);
+    list("bytes", bytes);
+    list("congestion_ms", congestion_ms);
+  }
+};
+
+// A part of that payload, from the leader or from a voter that forwards it.
+struct Slice {
+  static constexpr MessageKind kKind = MessageKind::kSlice;
+  View view = 0;
+  uint32_t number = 0;
+  Index index = 0;
+  uint64_t forward_to = 0;  // The bits of a NodeSet.
+
+  template <typename List>
+  constexpr void Numbers(List& list) {
+    list("view", view);
+    list("number", number);
+    list("index", index);
+    list("forward_to", forward_to);
+  }
+};
+
+// To the leader: "I could not complete this entry. Send me its ORDER."
+struct Missing {
+  static constexpr MessageKind kKind = MessageKind::kMissing;
+  View view = 0;
+  Index index = 0;
+
+  template <typename List>
+  constexpr void Numbers(List& list) {
+    list("view", view);
+    list("index", index);
+  }
+};
+
 // The leader: "My log is this one up to `index`." With the digest and the signature.
 struct Seal {
   static constexpr MessageKind kKind = MessageKind::kSeal;
@@ -294,6 +343,9 @@ inline constexpr MessageRow kMessages[] = {
     WithLayout(RowOfMessage<sequence::Propose>("PROPOSE", 'p'), &EntryLayout),
     RowOfMessage<WantValues>("WANT", 'U'),
     RowOfMessage<SomeValues>("VALUES", 'L'),
+    WithLayout(RowOfMessage<Header>("HEADER", 'F'), &HeaderLayout),
+    WithLayout(RowOfMessage<Slice>("SLICE", 'I'), &SliceLayout),
+    RowOfMessage<Missing>("MISSING", 'M'),
 };
 
 // --- Records ---

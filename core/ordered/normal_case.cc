@@ -10,7 +10,6 @@
 #include "core/digest.h"
 #include "core/little_endian.h"
 #include "core/numbers.h"
-#include "core/ordered/echo.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
@@ -117,12 +116,7 @@ void NormalCase::OrderEntry(Entry entry, Effects& effects) {
   DISTDB_CHECK(wal_.IsViewDurable(), "a restart finds the view that was led");
   DISTDB_CHECK(!IsWindowFull(),
                "the next leader can fetch all that is ordered");
-  const Order order{
-      .view = node_.view(), .life = entry.life, .index = log_.last_index() + 1};
-  if (!node_.others().empty()) {
-    effects.send.push_back(
-        {node_.others(), Tell(order, entry.instance, entry.payload)});
-  }
+  disseminator_.Send(entry, effects);
   Append(std::move(entry), effects);
   log_.MarkAllVerified();
 }
@@ -133,10 +127,6 @@ bool NormalCase::HandleOrder(NodeId from, const Message& message,
   if (order.view != node_.installed_view() || from != node_.InstalledLeader() ||
       node_.views.is_abandoned() || order.index <= log_.last_index()) {
     return false;
-  }
-  if (message.instance.origin == node_.self() && IsWithoutEcho(message)) {
-    const std::optional<Message> whole = WithEcho(message, node_.proposals);
-    return whole.has_value() && HandleOrder(from, *whole, effects);
   }
   if (order.index > log_.last_index() + 1 || IsWindowFull()) {
     buffered_.Add(order.index, message, node_.config);

@@ -28,6 +28,7 @@
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/ordered/choice.h"
+#include "core/ordered/disseminator.h"
 #include "core/ordered/draft.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/node_state.h"
@@ -81,6 +82,7 @@ class NormalCase {
   Index written_lock() const { return written_lock_; }
   Time NextDeadline() const;
   const ReorderBuffer& buffered() const { return buffered_; }
+  Disseminator& disseminator() { return disseminator_; }
   size_t queued_seals() const { return seals_.size(); }
 
   // Appends and broadcasts an entry whose signature the caller has verified.
@@ -118,7 +120,8 @@ class NormalCase {
   void Fields(auto& archive) {
     archive(buffered_, follows_until_, seals_, sealed_index_, reported_index_,
             reported_record_, written_lock_, lock_record_, lock_at_,
-            abstains_in_, abstention_checkpoint_, replaced_bytes_);
+            abstains_in_, abstention_checkpoint_, replaced_bytes_,
+            disseminator_);
   }
 
  private:
@@ -168,6 +171,7 @@ class NormalCase {
   Peers& peers_;
   Wal& wal_;
   LeaderMonitor& monitor_;
+  Disseminator disseminator_{node_};
   ReorderBuffer buffered_;  // Of the installed view.
   Time follows_until_;
   std::deque<PendingSeal> seals_;

@@ -16,12 +16,11 @@ constexpr Duration kEasedAfter = 120;
 // The leader sends each byte to several nodes.
 Duration TimeToReplicate(uint64_t bytes) { return 4 * Way::TimeFor(bytes); }
 
-// How long a write may wait behind so many bytes. No leader can lower these fixed rates.
-Duration TimeFor(uint64_t bytes, Duration patience) {
+}  // namespace
+
+Duration TimeBehind(uint64_t bytes, Duration patience) {
   return std::max(TimeToReplicate(bytes), QueueTime(bytes, patience));
 }
-
-}  // namespace
 
 Duration QueueTime(uint64_t bytes, Duration timeout) {
   constexpr Duration kBytesPerTimeout = 256 * 1024;
@@ -62,9 +61,10 @@ void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
     return;
   }
   origin.seq = Seq(0);
-  const Duration allowed = std::max(patience / 25, 4 * usual) << doubled_;
+  const Duration allowed = std::max(LeastAllowance(patience), 4 * usual)
+                           << doubled_;
   const Duration took =
-      now - origin.sent_at - TimeFor(bytes_ - origin.bytes, patience);
+      now - origin.sent_at - TimeBehind(bytes_ - origin.bytes, patience);
   // Two hiccups depose nobody.
   const Duration more = std::clamp(took - allowed, -allowed, patience / 2);
   origin.debt = std::clamp<Duration>(origin.debt + more, 0, 2 * patience);

@@ -28,6 +28,10 @@ namespace distdb::ordered {
 // A saturated cluster keeps a short queue (core/flow/README.md). This is the time that a write is
 // allowed for the `bytes` that commit ahead of it, and at most three quarters of the timeout.
 Duration QueueTime(uint64_t bytes, Duration timeout);
+// What any write is allowed, and what it is allowed more behind so many bytes. No leader can lower
+// these fixed rates.
+inline Duration LeastAllowance(Duration patience) { return patience / 25; }
+Duration TimeBehind(uint64_t bytes, Duration patience);
 
 class Pace {
  public:

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/fields.h"
+#include "core/node_set.h"
 #include "core/sequence/index.h"
 #include "core/sequence/links.h"
 #include "core/types.h"
@@ -44,6 +45,13 @@ class Peers : public sequence::Links {
     return false;
   }
 
+  // The linked peers that know HEADER and SLICE. Release 2027.1 would close the link.
+  NodeSet taking_slices() const { return up() & taking_slices_; }
+
+  void NoteTakesSlices(NodeId node, bool takes) {
+    taking_slices_ =
+        takes ? taking_slices_.With(node) : taking_slices_.Without(node);
+  }
   void NoteCommitIndex(NodeId node, sequence::Index index) {
     commit_indexes_[node.value()] = std::max(CommitIndexOf(node), index);
   }
@@ -56,12 +64,14 @@ class Peers : public sequence::Links {
 
   void Fields(auto& archive) {
     Links::Fields(archive);
-    archive(InPlace{commit_indexes_}, InPlace{recorded_indexes_});
+    archive(InPlace{commit_indexes_}, InPlace{recorded_indexes_},
+            taking_slices_);
   }
 
  private:
   std::vector<sequence::Index> commit_indexes_;  // By node.
   std::vector<sequence::Index> recorded_indexes_;
+  NodeSet taking_slices_;
 };
 
 }  // namespace distdb::ordered

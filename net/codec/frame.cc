@@ -117,7 +117,7 @@ void Fill(const Handshake& from, wire::Handshake& to) {
   if (from.knows_members) to.set_knows_members(true);
   if (from.entry_format != kFirstEntryFormat)
     to.set_entry_format(from.entry_format);
-  if (from.needs_no_echo) to.set_needs_no_echo(true);
+  if (from.takes_slices) to.set_takes_slices(true);
 }
 
 // Tag and size of a field; and a message without the bytes of its payload.
@@ -202,7 +202,7 @@ absl::StatusOr<Frame> ReadHandshake(const wire::Handshake& from) {
                    .knows_members = from.knows_members(),
                    .entry_format = from.has_entry_format() ? from.entry_format()
                                                            : kFirstEntryFormat,
-                   .needs_no_echo = from.needs_no_echo()};
+                   .takes_slices = from.takes_slices()};
 }
 
 absl::StatusOr<MessageKind> ReadKind(const wire::Message& from) {

@@ -74,7 +74,7 @@ struct Handshake {
   // Whether its members may change, as its log says (core/members.h).
   bool knows_members = false;
   uint32_t entry_format = kFirstEntryFormat;  // The latest that it applies.
-  bool needs_no_echo = false;                 // See core/ordered/echo.h.
+  bool takes_slices = false;  // See core/ordered/disseminator.h.
 
   friend bool operator==(const Handshake&, const Handshake&) = default;
 };

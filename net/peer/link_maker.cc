@@ -37,7 +37,7 @@ LinkMaker::LinkMaker(const PeerLinksOptions& options, EventLoop* loop,
                  .knows_history = true,
                  .knows_members = !options.members.empty(),
                  .entry_format = kLatestEntryFormat,
-                 .needs_no_echo = true},
+                 .takes_slices = true},
       tls_(options.tls),
       loop_(loop),
       owner_(owner) {}

@@ -546,7 +546,7 @@ absl::Status Mesh::OnHandshake(Link* link, const Handshake& theirs) {
     peer.link->CountInto(&peer.stats);
   }
   claims_.Begin(node, theirs.process);
-  peer.stats.needs_no_echo = theirs.needs_no_echo;
+  peer.stats.takes_slices = theirs.takes_slices;
   BecomeUp(node);
   return absl::OkStatus();
 }
@@ -681,7 +681,7 @@ void Mesh::BecomeUp(NodeId node) {
 }
 
 void Mesh::BecomeDown(NodeId node) {
-  PeerOf(node).stats.needs_no_echo = false;
+  PeerOf(node).stats.takes_slices = false;
   up_.Erase(node);
   loop_->Cancel(std::exchange(PeerOf(node).old_key, TimerId()));
   claims_.End(node);

@@ -38,7 +38,7 @@ struct PeerStats {
   Vitals vitals;            // As it told them last.
   // Handshake::entry_format, of the last link. 0: there was none yet.
   uint32_t entry_format = 0;
-  bool needs_no_echo = false;  // Of the link that is up.
+  bool takes_slices = false;  // Of the link that is up.
 
   // A link keeps the order, so the peer has sent what arrives from now on no earlier than this.
   Time SentAfter() const { return std::max(since, last_answered); }

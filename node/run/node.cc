@@ -411,7 +411,7 @@ absl::Status Node::MaybeResumeReplica() {
   if (members_.epochs() != nullptr) members_.epochs()->Start();
   members_.NotePeersChanged();
   for (const NodeId peer : peers_.Running())
-    local_.driver().Handle(PeerUp{peer});
+    local_.driver().Handle(peers_.UpEvent(peer));
   peers_.links().TellVitals();
   return absl::OkStatus();
 }
@@ -420,7 +420,7 @@ void Node::NotePeerWaiting(NodeId peer, bool is_waiting) {
   if (!peers_.NoteWaiting(peer, is_waiting)) return;
   members_.NotePeersChanged();
   local_.driver().Handle(is_waiting ? Event(PeerDown{peer})
-                                    : Event(PeerUp{peer}));
+                                    : Event(peers_.UpEvent(peer)));
 }
 
 void Node::HandleFrom(NodeId peer, const Event& event) {
@@ -522,7 +522,7 @@ void Node::OnPeerUp(NodeId peer) {
                  {{"peer", NumberOf(peer)}});
   members_.NoteLinkUp(peer);
   local_.log_care().OnPeerUp();
-  local_.driver().Handle(PeerUp{peer});
+  local_.driver().Handle(peers_.UpEvent(peer));
 }
 
 void Node::OnPeerDown(NodeId peer) {

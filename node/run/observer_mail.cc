@@ -29,7 +29,9 @@ void ObserverMail::Hear(NodeId from, const Message& message, Time now) {
   if (!OnlyTellsWhatItHas(message.kind)) NoteAsking(from, now);
   // In mode ordered it hands its write to the leader alone, and waits for the votes of all.
   const NodeId origin = message.instance.origin;
-  if (message.kind == MessageKind::kOrder && origin.value() < kNodesMax) {
+  const bool orders = message.kind == MessageKind::kOrder ||
+                      message.kind == MessageKind::kHeader;
+  if (orders && origin.value() < kNodesMax) {
     NoteAsking(origin, now);
   }
 }
@@ -59,7 +61,8 @@ void ObserverMail::Send(NodeSet to, const Message& message, Time now) {
   held_for_ = held_for_ | later;
   bytes_ += kMessageBytes + message.payload.size();
   releases_at_ = std::min(releases_at_, now + interval_);
-  if (bytes_ >= kBytesMax) Release();
+  // An observer asks the leader for an entry whose slices are late.
+  if (bytes_ >= kBytesMax || message.kind == MessageKind::kSlice) Release();
 }
 
 void ObserverMail::Release() {

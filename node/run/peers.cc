@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/ordered/echo.h"
 #include "net/peer/peer_links_options.h"
 #include "net/unique_fd.h"
 #include "node/run/port_options.h"
@@ -39,17 +38,6 @@ absl::Status Peers::Open(const Replica& replica, const Keys& keys,
 void Peers::SetPace(NodeSet voters, NodeSet observers, Duration interval) {
   votes_.SetVoters(voters);
   mail_.SetObservers(observers, interval);
-}
-
-void Peers::SendOnLinks(NodeSet to, const Message& message) {
-  const NodeId origin = message.instance.origin;
-  if (origin.value() < kNodesMax && (to & echoless_).Contains(origin)) {
-    if (const std::optional<Message> header = ordered::WithoutEcho(message)) {
-      links().Send(NodeSet::Of(origin), *header);
-      to.Erase(origin);
-    }
-  }
-  links().Send(to, message);
 }
 
 void Peers::NoteReceived(NodeId from, const Message& message) {

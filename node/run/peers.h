@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "core/check.h"
+#include "core/event.h"
 #include "core/message.h"
 #include "core/node_set.h"
 #include "core/replica.h"
@@ -71,8 +72,9 @@ class Peers {
     mail_.Forget(peer);
     waiting_.Erase(peer);
     has_reported_.Erase(peer);
-    echoless_ = links().Stats(peer).needs_no_echo ? echoless_.With(peer)
-                                                  : echoless_.Without(peer);
+  }
+  PeerUp UpEvent(NodeId peer) const {
+    return {peer, links().Stats(peer).takes_slices};
   }
   // Linked peers whose replicas do not run yet. For this node's replica they are down.
   NodeSet waiting() const { return waiting_; }
@@ -101,8 +103,6 @@ class Peers {
   void SetMembers(const Keys& keys, NodeSet rekeyed);
 
  private:
-  void SendOnLinks(NodeSet to, const Message& message);
-
   const NodeConfig& config_;
   // Of the configuration file. All nodes enter an epoch at once, and must still find each other.
   const std::string initial_addresses_ = AddressesDigest(config_);
@@ -110,15 +110,15 @@ class Peers {
   Narrator& narrator_;
   std::unique_ptr<PeerLinks> links_;
   std::unique_ptr<QuorumGate> quorum_;
-  ObserverMail mail_{
-      [this](NodeSet to, const Message& message) { SendOnLinks(to, message); }};
+  ObserverMail mail_{[this](NodeSet to, const Message& message) {
+    links().Send(to, message);
+  }};
   VotePacer votes_{[this](NodeSet to, const Message& message) {
     mail_.Send(to, message, loop_.now());
   }};
   std::unique_ptr<Finder> finder_;
   NodeSet waiting_;
   NodeSet has_reported_;
-  NodeSet echoless_;  // See core/ordered/echo.h.
 };
 
 }  // namespace distdb

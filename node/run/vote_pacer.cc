@@ -9,13 +9,19 @@ namespace distdb {
 void VotePacer::NoteOrder(const Message& order) {
   const NodeId origin = order.instance.origin;
   if (origin.value() >= kNodesMax) return;
-  peers_[origin.value()].last_write =
-      ReadNumbers<ordered::Order>(order.digest).index;
+  if (order.kind == MessageKind::kOrder) {
+    peers_[origin.value()].last_write =
+        ReadNumbers<ordered::Order>(order.digest).index;
+  } else if (order.kind == MessageKind::kHeader) {
+    peers_[origin.value()].last_write =
+        ReadNumbers<ordered::Header>(order.digest).index;
+  }
 }
 
 void VotePacer::Hear(NodeId from, const Message& message, Time now) {
   switch (message.kind) {
     case MessageKind::kOrder:
+    case MessageKind::kHeader:
       return NoteOrder(message);
     case MessageKind::kAccept: {
       Peer& peer = peers_[from.value()];
@@ -35,7 +41,7 @@ void VotePacer::Hear(NodeId from, const Message& message, Time now) {
 
 void VotePacer::Send(NodeSet to, const Message& message, Time now) {
   if (message.kind != MessageKind::kAccept) {
-    if (message.kind == MessageKind::kOrder) NoteOrder(message);
+    NoteOrder(message);
     SendHeld(to);  // It costs no further system call.
     return links_(to, message);
   }

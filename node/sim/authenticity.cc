@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/members.h"
-#include "core/ordered/echo.h"
 
 namespace distdb::node_sim {
 namespace {
@@ -58,9 +57,6 @@ void Authenticity::AfterStep(const Replica& /*replica*/, const Event& /*event*/,
   for (const auto* const all : {&effects.send, &effects.send_after_persist}) {
     for (const Envelope& envelope : *all) {
       sent_[Caller()].insert(HashOf(envelope.message));
-      // The node shortens it on the link to its origin.
-      if (const auto header = ordered::WithoutEcho(envelope.message))
-        sent_[Caller()].insert(HashOf(*header));
     }
   }
 }

@@ -185,6 +185,15 @@ Told BloatFetch(NodeId, const Message& message) {
   return lie;
 }
 
+Told DropSlices(NodeId, const Message& message) {
+  return message.kind == MessageKind::kSlice ? Told(Nothing()) : std::nullopt;
+}
+
+Told FalseSlices(NodeId, const Message& message) {
+  return message.kind == MessageKind::kSlice ? WithABitFlipped(message)
+                                             : std::nullopt;
+}
+
 constexpr struct {
   const char* name;
   Told (*play)(NodeId to, const Message& message);
@@ -192,7 +201,8 @@ constexpr struct {
                {"false_states", FalseStates},  {"false_pieces", FalsePieces},
                {"leaves_out", LeavesOut},      {"slow", Slow},
                {"block_reads", NoReadAnswers}, {"backdate", Backdate},
-               {"bloat_fetch", BloatFetch},    {"equivocate", Silence}};
+               {"bloat_fetch", BloatFetch},    {"equivocate", Silence},
+               {"drop_slices", DropSlices},    {"false_slices", FalseSlices}};
 
 std::string TrickOfNow() {
   const std::filesystem::path config = absl::GetFlag(FLAGS_config);

@@ -102,7 +102,7 @@ TEST(TapeTextTest, MistakesAreNamedWithTheirLine) {
             "HEARTBEAT, HEARD, READ, READ_AT, SNAPSHOT, PART, TAKEN, COMPARE, "
             "COMPARED, ORDER, SEAL, ACCEPT, ASK, GIVE_UP, LEFT, CHOICE, SAFE, "
             "BEGUN, LOOK, LOOKED, VOUCH, GET, PIECE, KNOW, CAMPAIGN, DIGESTS, "
-            "WANT, VALUES");
+            "WANT, VALUES, HEADER, SLICE, MISSING");
   EXPECT_EQ(
       ErrorOf("message_lost instance=3 answer=1"),
       "f:1: instance=3: expected an origin and a sequence number, such as 0:1");

@@ -36,6 +36,22 @@ std::string Rest(const Message& message, ValueNames& names) {
   switch (message.kind) {
     case MessageKind::kOrder:
       return OrderPhrase(message, names);
+    case MessageKind::kHeader: {
+      const auto header = ReadNumbers<ordered::Header>(numbers);
+      return absl::StrCat(" ", header.index, ViewPhrase(header.view), ", ",
+                          Describe(message.instance.origin), ":",
+                          message.instance.seq.value(), " of ", header.bytes,
+                          " bytes");
+    }
+    case MessageKind::kSlice: {
+      const auto slice = ReadNumbers<ordered::Slice>(numbers);
+      return absl::StrCat(" ", slice.number, " of entry ", slice.index,
+                          ViewPhrase(slice.view));
+    }
+    case MessageKind::kMissing: {
+      const auto missing = ReadNumbers<ordered::Missing>(numbers);
+      return absl::StrCat(" ", missing.index, ViewPhrase(missing.view));
+    }
     case MessageKind::kDigests:
       return absl::StrCat(" after ",
                           ReadNumbers<ordered::Digests>(numbers).after);

@@ -220,7 +220,8 @@ std::vector<Message> Tricks::Say(const Replica& replica, NodeId to,
   const MessageKind kind = message.kind;
   const MessageKind withheld = kWithheld[way_ % std::size(kWithheld)];
   if (Has(Trick::kWithholds) && second_.Contains(to) &&
-      (withheld == kind || withheld == MessageKind{0})) {
+      (withheld == kind || withheld == MessageKind{0} ||
+       (withheld == MessageKind::kOrder && kind == MessageKind::kSlice))) {
     stage_->Count(FaultName::kWithholding);
     return {};
   }
@@ -334,7 +335,8 @@ void Tricks::AnswerFalsely(Message& message) const {
     message.payload =
         way_ % 4 != 0 ? Payload(std::string()) : Altered(message.payload);
     if (way_ % 4 == 1) message.payload = BloatedEntry();
-  } else if (message.kind == MessageKind::kSeal && way_ % 5 == 0) {
+  } else if (message.kind == MessageKind::kSlice ||
+             (message.kind == MessageKind::kSeal && way_ % 5 == 0)) {
     message.payload = Altered(message.payload);
   } else if (message.kind == MessageKind::kVouch && way_ % 2 == 0) {
     std::optional<ordered::State> state =

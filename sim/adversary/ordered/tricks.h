@@ -12,8 +12,8 @@
 //                                    reads, gives up leaders, and claims to be in later views
 //   forges         forgery           as a leader, changes the writes of others or takes one twice
 //   false clock    forgery           as a leader, moves the time on by 4 s with each write, or once
-//   false answers  false answers     sends false entries, pieces, sums and signatures, and
-//                                    mistakes new disks
+//   false answers  false answers     sends false entries, slices, pieces, sums and signatures,
+//                                    and mistakes new disks
 //   false views    false deliveries  chooses a log that lacks entries, and says that views have
 //                                    begun, by the words of liars alone or of an earlier view
 //   takes back     other story       begins a view truly, and at once signs a longer log that lacks

@@ -87,6 +87,12 @@ void OrderedBounds::OnState(Time at, NodeId node, const Event& event,
     case MessageKind::kPiece:
       return expect("bytes of a checkpoint", engine.transfer().received_bytes(),
                     engine.transfer().attested_bytes());
+    case MessageKind::kHeader:
+    case MessageKind::kSlice:
+      expect("bytes of one voter's slices",
+             engine.reassembler().HeldBytesOf(received->from),
+             ordered::Reassembler::HeldBytesMax(config));
+      [[fallthrough]];
     case MessageKind::kOrder:
       largest_sent_ = std::max(largest_sent_, received->message.payload.size());
       expect("out-of-order entries", engine.normal_case().buffered().size(),

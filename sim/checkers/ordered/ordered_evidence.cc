@@ -113,7 +113,9 @@ void OrderedEvidence::OnState(Time at, NodeId id, const Event& event,
       const auto round = node.answers.find(
           ReadNumbers<ordered::Looked>(message.digest).ticket);
       if (round != node.answers.end()) round->second.Insert(received->from);
-    } else if (message.kind == MessageKind::kOrder) {
+    } else if (message.kind == MessageKind::kOrder ||
+               message.kind == MessageKind::kHeader ||
+               message.kind == MessageKind::kSlice) {
       if (const char* const wrong = CheckEntries(replica)) fail(wrong);
       if (has_grown && ReplaysReconfiguration(engine))
         fail(

@@ -1,0 +1,73 @@
+// Disseminator: gets the leader's entries to the other members, with each byte leaving it once
+// where its links are the limit.
+//
+//   leader ── SLICE ──► a follower, in turn ── SLICE ──► all other receivers
+//   leader ── HEADER ──► all: the ORDER's fields, and the payload's size and digest
+//
+// A receiver turns these back into the ORDER (reassembler.h), so the protocol does not see them. The
+// origin of a long write always gets only the header, since it still has its proposal.
+//
+// Relaying adds a message delay, and a Byzantine relayer can add more. So the leader relays only
+// while it measures *congestion*: that grows while its links to more than f voters are backed up,
+// and drains while they are not. A relayer that holds slices back leaves those links idle, and
+// thereby ends the relaying.
+//
+// A receiver that has waited too long says MISSING, and gets the ORDER after all. Nobody is blamed.
+
+#ifndef DISTDB_CORE_ORDERED_DISSEMINATOR_H_
+#define DISTDB_CORE_ORDERED_DISSEMINATOR_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "core/effects.h"
+#include "core/fields.h"
+#include "core/node_set.h"
+#include "core/ordered/messages.h"
+#include "core/ordered/node_state.h"
+#include "core/payload.h"
+#include "core/sequence/log.h"
+#include "core/types.h"
+
+namespace distdb::ordered {
+
+class Disseminator {
+ public:
+  explicit Disseminator(const NodeState& node)
+      : node_(node), resent_(static_cast<size_t>(node.config.nodes)) {}
+
+  static Duration CongestionMax(const Config& config) {
+    return 2 * config.raft.election_timeout;
+  }
+
+  // Sends the entry that the leader is about to append.
+  void Send(const Entry& entry, Effects& effects);
+  // Each member gets each entry of a view at most once in this way.
+  void HandleMissing(NodeId from, const Missing& missing, Effects& effects);
+  // To be called when a link has opened, closed, backed up or drained.
+  void NoteLinks();
+
+  void Fields(auto& archive) {
+    archive(congestion_, measured_at_, is_backed_up_, last_relayer_,
+            InPlace{resent_});
+  }
+
+ private:
+  Duration Congestion() const;
+  bool IsWorthRelaying(size_t bytes) const;
+  void SendSlices(const Payload& payload, NodeSet relayers, NodeSet receivers,
+                  Effects& effects);
+
+  const NodeState& node_;
+  Duration congestion_ = 0;
+  Time measured_at_;
+  bool is_backed_up_ = false;  // Since then.
+  uint32_t last_relayer_ = 0;
+  std::vector<std::pair<View, Index>> resent_;  // By node, the last one.
+};
+
+}  // namespace distdb::ordered
+
+#endif  // DISTDB_CORE_ORDERED_DISSEMINATOR_H_
