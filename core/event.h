@@ -121,6 +121,8 @@ struct Transit {
   NodeId peer;
   bool to_peer = false;
   bool from_peer = false;
+  // Those to the peer take longer than its distance explains.
+  bool is_backed_up = false;
 };
 
 // So late it is by the wall clock of `peer`, or was a moment ago. Comes as a channel opens,

@@ -157,7 +157,8 @@ void FieldsOf(Archive& archive, RoundTrip& trip) {
 
 template <typename Archive>
 void FieldsOf(Archive& archive, Transit& transit) {
-  archive(transit.peer, transit.to_peer, transit.from_peer);
+  archive(transit.peer, transit.to_peer, transit.from_peer,
+          transit.is_backed_up);
 }
 
 template <typename Archive>

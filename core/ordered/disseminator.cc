@@ -18,8 +18,6 @@ constexpr size_t kSliceBytesMax = 16'000;
 // Up to these sizes, a header or a relayer saves too little.
 constexpr size_t kEchoedBytesMax = 256;
 constexpr size_t kDirectBytesMax = 1024;
-// With less uncommitted, a write keeps its three message delays.
-constexpr size_t kDirectBacklogMax = 16 * 1024;
 // Congestion grows so many times as fast as it drains.
 constexpr Duration kGrowth = 2;
 
@@ -68,10 +66,8 @@ void Disseminator::Send(const Entry& entry, Effects& effects) {
 }
 
 bool Disseminator::IsWorthRelaying(size_t bytes) const {
-  const size_t backlog = node_.log.entries().BytesBetween(
-      node_.log.commit_index(), node_.log.last_index());
   return RelaysAll() ||
-         (bytes > kDirectBytesMax && backlog + bytes > kDirectBacklogMax &&
+         (bytes > kDirectBytesMax &&
           Congestion() >= node_.config.raft.election_timeout / 25);
 }
 
@@ -109,19 +105,19 @@ void Disseminator::HandleMissing(NodeId from, const Missing& missing,
        OrderOf(missing.view, missing.index, entries.At(missing.index))});
 }
 
-void Disseminator::NoteLinks() {
+void Disseminator::NoteLink(NodeId peer, bool is_backed_up) {
   congestion_ = Congestion();
   measured_at_ = node_.now;
-  const NodeSet backed_up = node_.OtherVoters().Where(
-      [this](NodeId voter) { return node_.peers.WayTo(voter).sends(); });
-  is_backed_up_ = backed_up.size() > node_.quorums().faults;
+  backed_up_ = is_backed_up ? backed_up_.With(peer) : backed_up_.Without(peer);
 }
 
 Duration Disseminator::Congestion() const {
   const Duration most = CongestionMax(node_.config);
   const Duration time = std::min(node_.now - measured_at_, most);
-  return std::clamp<Duration>(
-      congestion_ + (is_backed_up_ ? kGrowth * time : -time), 0, most);
+  const bool grows =
+      (backed_up_ & node_.OtherVoters()).size() > node_.quorums().faults;
+  return std::clamp<Duration>(congestion_ + (grows ? kGrowth * time : -time), 0,
+                              most);
 }
 
 }  // namespace distdb::ordered

@@ -46,11 +46,10 @@ class Disseminator {
   void Send(const Entry& entry, Effects& effects);
   // Each member gets each entry of a view at most once in this way.
   void HandleMissing(NodeId from, const Missing& missing, Effects& effects);
-  // To be called when a link has opened, closed, backed up or drained.
-  void NoteLinks();
+  void NoteLink(NodeId peer, bool is_backed_up);
 
   void Fields(auto& archive) {
-    archive(congestion_, measured_at_, is_backed_up_, last_relayer_,
+    archive(congestion_, measured_at_, backed_up_, last_relayer_,
             InPlace{resent_});
   }
 
@@ -63,7 +62,7 @@ class Disseminator {
   const NodeState& node_;
   Duration congestion_ = 0;
   Time measured_at_;
-  bool is_backed_up_ = false;  // Since then.
+  NodeSet backed_up_;  // Since then.
   uint32_t last_relayer_ = 0;
   std::vector<std::pair<View, Index>> resent_;  // By node, the last one.
 };

@@ -375,7 +375,7 @@ void Engine::HandlePersistFailed(Token token, Effects&) {
 
 void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
   node_.peers.SetLink(peer, true);
-  normal_case_.disseminator().NoteLinks();
+  normal_case_.disseminator().NoteLink(peer, /*is_backed_up=*/false);
   certificates_.NoteLinkUp(peer, effects);
   if (!node_.others().Contains(peer)) return;  // It is no member.
   if (node_.configuration.IsJoining())
@@ -389,7 +389,7 @@ void Engine::HandlePeerUp(NodeId peer, Effects& effects) {
 
 void Engine::HandlePeerDown(NodeId peer) {
   node_.peers.SetLink(peer, false);
-  normal_case_.disseminator().NoteLinks();
+  normal_case_.disseminator().NoteLink(peer, /*is_backed_up=*/false);
   monitor_.NoteLinkDown(peer);
 }
 
@@ -401,7 +401,7 @@ void Engine::HandleRoundTrip(NodeId peer, Duration time) {
 void Engine::HandleTransit(const Transit& transit) {
   if (fetcher_.IsLeaderSending()) leader_sent_at_ = node_.now;
   node_.peers.NoteTransit(transit);
-  normal_case_.disseminator().NoteLinks();
+  normal_case_.disseminator().NoteLink(transit.peer, transit.is_backed_up);
 }
 
 void Engine::HandleLetLead(NodeId node, Effects& effects) {

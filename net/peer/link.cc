@@ -334,10 +334,9 @@ std::optional<Link::Failure> Link::HandleFrame(Frame frame) {
   } else if (auto* relayed = std::get_if<Relayed>(&frame)) {
     owner_->OnRelayed(this, std::move(*relayed));
   } else if (const auto* under_way = std::get_if<UnderWay>(&frame)) {
-    if (here_ != under_way->payloads) {
-      here_ = under_way->payloads;
-      owner_->OnTransit(this, there_, here_);
-    }
+    if (std::exchange(transit_.here, under_way->payloads) !=
+        under_way->payloads)
+      owner_->OnTransit(this, transit_);
   }
   return std::nullopt;
 }
@@ -432,12 +431,13 @@ void Link::Look() {
   const bool waits = outbox_.waiting_bytes() > 0;
   pace_.Note(loop_->now(), arrived_, waits && always_waited_);
   always_waited_ = waits;
-  const bool are_under_way = AreUnderWay();
-  TellOfPayloads(are_under_way);
-  if (there_ != are_under_way) {
-    there_ = are_under_way;
-    owner_->OnTransit(this, there_, here_);
-  }
+  UpdateMarks();
+  const InTransitNews news{
+      .there = AreUnderWayFor(kMoment),
+      .here = transit_.here,
+      .is_backed_up = AreUnderWayFor(kMoment + pace_.round_trip())};
+  TellOfPayloads(news.there);
+  if (std::exchange(transit_, news) != news) owner_->OnTransit(this, news);
   Flush();
 }
 
@@ -447,7 +447,7 @@ void Link::TellOfPayloads(bool are_under_way) {
   outbox_.Add(UnderWay{are_under_way});
 }
 
-bool Link::AreUnderWay() {
+void Link::UpdateMarks() {
   while (!marks_.empty() && marks_.front().end <= arrived_) marks_.pop_front();
   const uint64_t end = outbox_.payload_end();
   const Time now = loop_->now();
@@ -455,8 +455,11 @@ bool Link::AreUnderWay() {
                                      : end > marks_.back().end &&
                                            now >= marks_.back().seen + kMoment;
   if (is_new) marks_.push_back({.end = end, .seen = now});
+}
+
+bool Link::AreUnderWayFor(Duration time) const {
   return outbox_.waiting_bytes() > 0 ||
-         (!marks_.empty() && now >= marks_.front().seen + kMoment);
+         (!marks_.empty() && loop_->now() >= marks_.front().seen + time);
 }
 
 absl::Status Link::WriteQueued() {
@@ -491,7 +494,7 @@ absl::Status Link::WriteQueued() {
     socket_is_full_ = false;
   }
   if (waits) {
-    LookAfter(there_ ? kWriteInterval : 0);
+    LookAfter(transit_.there ? kWriteInterval : 0);
   } else if (outbox_.payload_end() > arrived_) {
     LookAfter(kMoment);
   }

@@ -74,7 +74,7 @@ class Link : public FdHandler {
     // A ping and its answer took so long.
     virtual void OnRoundTrip(Link* link, Duration time) = 0;
     // Whether payloads are on their way, to the other side and, as it says, from it.
-    virtual void OnTransit(Link* link, bool there, bool here) = 0;
+    virtual void OnTransit(Link* link, const InTransitNews& news) = 0;
     // To whom the other side has links; and what it passes on, or is to be.
     virtual void OnNeighbours(Link* link, const Neighbours& neighbours) = 0;
     virtual void OnRelayed(Link* link, Relayed relayed) = 0;
@@ -170,8 +170,9 @@ class Link : public FdHandler {
   // Looks how far the payloads are, and goes on with those that wait.
   void Look();
   void LookAfter(Duration wait);
-  // Whether some have been on their way for longer than a moment.
-  bool AreUnderWay();
+  void UpdateMarks();
+  // Whether some wait here, or have been on their way for so long.
+  bool AreUnderWayFor(Duration time) const;
   // Tells the other side, if that is news.
   void TellOfPayloads(bool are_under_way);
 
@@ -209,9 +210,9 @@ class Link : public FdHandler {
   std::deque<Mark> marks_;
   uint64_t arrived_ = 0;        // Of what was written, at the last look.
   bool always_waited_ = false;  // Payloads, since the last look.
-  bool there_ = false;          // See Owner::OnTransit.
-  bool here_ = false;
-  bool told_there_ = false;  // What the other side was told of `there_`.
+  InTransitNews transit_;       // As the owner was last told.
+  bool told_there_ =
+      false;  // What the other side was told of `transit_.there`.
   TimerId look_;
   Time look_at_ = kNever;
   absl::Status write_error_;

@@ -57,6 +57,7 @@ class Pace {
     from_ = arrived;
   }
 
+  Duration round_trip() const { return round_trip_; }
   size_t bytes_max() const { return bytes_max_; }
 
  private:

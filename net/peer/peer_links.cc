@@ -163,7 +163,7 @@ class Mesh : public PeerLinks, public Link::Owner {
   Vitals OwnVitals() const override { return observer_->OwnVitals(); }
   void OnVitals(Link* link) override;
   void OnRoundTrip(Link* link, Duration time) override;
-  void OnTransit(Link* link, bool there, bool here) override;
+  void OnTransit(Link* link, const InTransitNews& news) override;
   void OnNeighbours(Link* link, const Neighbours& neighbours) override;
   void OnRelayed(Link* link, Relayed relayed) override;
   bool OnRecords(Link* link, AddressRecords records) override;
@@ -569,13 +569,13 @@ void Mesh::OnVitals(Link* link) {
   observer_->OnVitals(*node, PeerOf(*node).stats.vitals);
 }
 
-void Mesh::OnTransit(Link* link, bool there, bool here) {
+void Mesh::OnTransit(Link* link, const InTransitNews& news) {
   const std::optional<NodeId> node = FindPeer(link);
   DISTDB_CHECK(node.has_value(), "only a peer that is up sends messages");
-  observer_->OnTransit(*node, there, here);
+  observer_->OnTransit(*node, news);
   for (const NodeId other : relayed_) {
     if (PeerOf(other).route->by == *node) {
-      observer_->OnTransit(other, there, here);
+      observer_->OnTransit(other, news);
     }
   }
 }

@@ -87,9 +87,8 @@ class PeerObserver {
   virtual Vitals OwnVitals() const { return {}; }
   // What the peer has told of itself so, which Stats() keeps.
   virtual void OnVitals(NodeId /*peer*/, const Vitals& /*vitals*/) {}
-  // Whether payloads are on their way for longer than a moment, `there`: to the peer;
-  // `here`: from it, as it says. Told when it changes; with OnPeerUp, none are.
-  virtual void OnTransit(NodeId /*peer*/, bool /*there*/, bool /*here*/) {}
+  // Told when it changes; with OnPeerUp, nothing is in transit.
+  virtual void OnTransit(NodeId /*peer*/, const InTransitNews& /*news*/) {}
   // Records that the peer `from` passes on. It has proven its key.
   virtual void OnRecords(NodeId from, std::vector<std::string> records) = 0;
   // `peer` has proven its key, and claims to be linked to another process with this

@@ -76,10 +76,10 @@ struct TestObserver : PeerObserver {
     EXPECT_TRUE(up.Contains(peer));
     vitals = told;
   }
-  void OnTransit(NodeId peer, bool there, bool here) override {
+  void OnTransit(NodeId peer, const InTransitNews& news) override {
     EXPECT_TRUE(up.Contains(peer));
-    payloads_there = there;
-    payloads_here = here;
+    payloads_there = news.there;
+    payloads_here = news.here;
   }
   void OnRecords(NodeId from, std::vector<std::string> taken) override {
     for (std::string& record : taken) {

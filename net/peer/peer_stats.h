@@ -17,6 +17,15 @@
 namespace distdb {
 
 // Of one peer, since the start; bytes with framing.
+// Whether payloads have been on their way for longer than a moment.
+struct InTransitNews {
+  bool there = false;         // To the peer.
+  bool here = false;          // From it, as it says.
+  bool is_backed_up = false;  // To the peer, and for a round trip longer.
+
+  friend bool operator==(const InTransitNews&, const InTransitNews&) = default;
+};
+
 struct PeerStats {
   bool up = false;
   Time since;  // When `up` last changed.

@@ -559,9 +559,9 @@ void Node::OnRoundTrip(NodeId peer, Duration time) {
   HandleFrom(peer, RoundTrip{peer, time});
 }
 
-void Node::OnTransit(NodeId peer, bool there, bool here) {
-  reporter_.NoteLink(peer, there || here);
-  HandleFrom(peer, Transit{peer, there, here});
+void Node::OnTransit(NodeId peer, const InTransitNews& news) {
+  reporter_.NoteLink(peer, news.there || news.here);
+  HandleFrom(peer, Transit{peer, news.there, news.here, news.is_backed_up});
 }
 
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {

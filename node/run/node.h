@@ -138,7 +138,7 @@ class Node : private PeerObserver, private DriverHost {
   void OnMessage(NodeId from, Message message) override;
   void OnRoundTrip(NodeId peer, Duration time) override;
   Vitals OwnVitals() const override;
-  void OnTransit(NodeId peer, bool there, bool here) override;
+  void OnTransit(NodeId peer, const InTransitNews& news) override;
   void OnVitals(NodeId peer, const Vitals& vitals) override;
   void OnRecords(NodeId from, std::vector<std::string> records) override;
   bool OnKeyInUse(NodeId peer) override {

@@ -56,7 +56,8 @@ class Transits {
   Transit At(NodeId node, NodeId peer) const {
     return {.peer = peer,
             .to_peer = links_[IndexOf(node, peer)].told,
-            .from_peer = links_[IndexOf(peer, node)].told};
+            .from_peer = links_[IndexOf(peer, node)].told,
+            .is_backed_up = links_[IndexOf(node, peer)].told};
   }
 
   // They get another channel, on which nothing is.
