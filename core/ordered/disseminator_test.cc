@@ -1,0 +1,220 @@
+#include "core/ordered/disseminator.h"
+
+#include <gtest/gtest.h>
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/ordered/messages.h"
+#include "core/ordered/reassembler.h"
+#include "core/ordered/test_util.h"
+#include "core/testing/cluster.h"
+
+namespace distdb::ordered {
+namespace {
+
+using ::distdb::testing::InFlight;
+
+class DisseminatorTest : public ::testing::Test {
+ protected:
+  static constexpr int kLeader = 1;
+  static constexpr size_t kBytes = 100'000;
+
+  DisseminatorTest() {
+    cluster_.Run(kSecond);
+    cluster_.DropWhere([this](const InFlight& sent) {
+      sent_[sent.from] += sent.message.payload.size();
+      received_[sent.to] += sent.message.payload.size();
+      ++counts_[{sent.from, sent.message.kind}];
+      return Drops(sent);
+    });
+  }
+  virtual bool Drops(const InFlight& /*sent*/) { return false; }
+
+  void BackUp(std::initializer_list<int> peers, bool is_backed_up = true) {
+    for (const int peer : peers) {
+      cluster_.Step(kLeader, Transit{.peer = NodeId(peer),
+                                     .to_peer = is_backed_up,
+                                     .is_backed_up = is_backed_up});
+    }
+    cluster_.Run(2 * kSecond);
+  }
+  // Returns how many times the leader has sent the value.
+  size_t Write(int origin) {
+    const std::string value(kBytes, ++letter_);
+    sent_ = received_ = {};
+    cluster_.Put(origin, "k", value);
+    cluster_.Run(kSecond);
+    for (int node = 0; node < cluster_.nodes(); ++node) {
+      if (!cluster_.alive(node)) continue;
+      EXPECT_TRUE(cluster_.Get(node, "k") == value) << node;
+      EXPECT_TRUE(cluster_.faults(node).empty());
+      EXPECT_EQ(EngineAt(cluster_, node).view(), 1u);
+    }
+    return sent_[kLeader] / kBytes;
+  }
+  int Count(int from, MessageKind kind) { return counts_[{from, kind}]; }
+  Message SliceOf(Index index, uint32_t number, NodeSet to, size_t bytes) {
+    return Tell(Slice{1, number, index, to.bits()}, cluster_.Id(0, 1),
+                Payload(std::string(bytes, 'x')));
+  }
+
+  testing::Cluster cluster_{4, testing::UseOrdered};
+  std::array<size_t, 4> sent_ = {};
+  std::array<size_t, 4> received_ = {};
+  std::map<std::pair<int, MessageKind>, int> counts_;
+  char letter_ = 'a';
+};
+
+TEST_F(DisseminatorTest, TheOriginFindsItsWriteAmongItsProposals) {
+  EXPECT_EQ(Write(0), 2u);
+  EXPECT_LT(received_[0], 2'000u);
+}
+
+TEST_F(DisseminatorTest, AnOriginThatLacksTheProposalAsksForIt) {
+  cluster_.EditSent([](InFlight& sent) {
+    if (sent.message.kind == MessageKind::kHeader) ++sent.message.instance.seq;
+  });
+  EXPECT_EQ(Write(0), 3u);
+  EXPECT_EQ(Count(0, MessageKind::kMissing), 1);
+}
+
+TEST_F(DisseminatorTest, EachByteLeavesTheLeaderOnceWhileItIsCongested) {
+  BackUp({0});  // A Byzantine voter can do that to its own link.
+  EXPECT_EQ(Write(kLeader), 3u);
+  BackUp({2});
+  for (const int origin : {0, kLeader}) {
+    EXPECT_EQ(Write(origin), 1u);
+    for (const int follower : {2, 3}) {
+      EXPECT_LT(sent_[follower], kBytes);
+      EXPECT_EQ(received_[follower] / kBytes, 1u);
+    }
+  }
+  BackUp({2}, false);
+  EXPECT_EQ(Write(kLeader), 3u);
+}
+
+TEST_F(DisseminatorTest, AVoterThatIsDownRelaysNothing) {
+  BackUp({0, 2});
+  cluster_.Crash(3);
+  EXPECT_EQ(Write(kLeader), 1u);
+  EXPECT_EQ(Count(0, MessageKind::kMissing), 0);
+}
+
+TEST_F(DisseminatorTest, ANodeOfTheLastReleaseGetsWholeEntries) {
+  for (const int node : {0, kLeader, 2})
+    cluster_.Step(node, PeerUp{NodeId(3), /*takes_slices=*/false});
+  BackUp({0, 2});
+  cluster_.EditSent([](InFlight& sent) {
+    EXPECT_TRUE(sent.to != 3 || sent.message.kind < MessageKind::kHeader);
+  });
+  EXPECT_EQ(Write(kLeader), 2u);
+  EXPECT_EQ(Write(3), 2u);
+  cluster_.Inject(kLeader, 0, SliceOf(99, 0, NodeSet::Of(NodeId(3)), 1));
+  cluster_.Settle();
+}
+
+TEST_F(DisseminatorTest, OnlyTheLeadersSlicesAreForwarded) {
+  for (const int from : {3, kLeader}) {
+    cluster_.Inject(from, 0, SliceOf(99, 0, NodeSet(~uint64_t{0}), 1));
+    cluster_.Settle();
+    EXPECT_EQ(Count(0, MessageKind::kSlice), from == kLeader ? 2 : 0);
+  }
+}
+
+TEST_F(DisseminatorTest, AFloodOfSlicesUsesOnlyItsSendersBudget) {
+  const size_t budget = Reassembler::HeldBytesMax(cluster_.config(0));
+  for (Index index = 100; index < 100 + 2 * budget / kBytes; ++index)
+    cluster_.Step(0, Receive{NodeId(3), SliceOf(index, 0, {}, kBytes)});
+  const size_t held =
+      EngineAt(cluster_, 0).reassembler().HeldBytesOf(NodeId(3));
+  EXPECT_LE(held, budget);
+  EXPECT_GT(held, budget / 2);
+  BackUp({0, 2});
+  EXPECT_EQ(Write(3), 1u);
+}
+
+TEST_F(DisseminatorTest, AMemberGetsAnEntryAgainOnlyOnce) {
+  cluster_.Crash(2);  // So the leader retains the entry.
+  Write(0);
+  const Index last = EngineAt(cluster_, kLeader).log().last();
+  sent_ = {};
+  for (int i = 0; i < 5; ++i)
+    cluster_.Inject(3, kLeader, Tell(Missing{1, last}, cluster_.Id(3, 1)));
+  cluster_.Settle();
+  EXPECT_EQ(sent_[kLeader] / kBytes, 1u);
+}
+
+// Node 2 withholds its votes, suspects the leader, and plays this trick on each slice.
+enum class Trick { kDrops, kCorrupts, kDelays };
+
+class FaultyRelayerTest
+    : public DisseminatorTest,
+      public ::testing::WithParamInterface<std::pair<Trick, Duration>> {
+ protected:
+  static constexpr int kRelayer = 2;
+
+  bool Drops(const InFlight& sent) override {
+    if (sent.from != kRelayer) return false;
+    const auto [trick, delay] = GetParam();
+    if (sent.message.kind == MessageKind::kSlice && trick != Trick::kDrops) {
+      InFlight& late = late_.emplace(cluster_.now() + delay, sent)->second;
+      if (trick == Trick::kCorrupts)
+        late.message.payload =
+            Payload(std::string(sent.message.payload.size(), 'x'));
+    }
+    return true;
+  }
+  void Run(Duration time) {
+    for (const Time end = cluster_.now() + time; cluster_.now() < end;
+         cluster_.Run(kMillisecond)) {
+      while (!late_.empty() && late_.begin()->first <= cluster_.now()) {
+        const InFlight sent = late_.extract(late_.begin()).mapped();
+        cluster_.Step(sent.to, Receive{NodeId(kRelayer), sent.message});
+      }
+    }
+  }
+
+  std::multimap<Time, InFlight> late_;
+};
+
+TEST_P(FaultyRelayerTest, NeitherStopsWritesNorFramesTheLeader) {
+  BackUp({0, 3});
+  for (const int node : {0, kLeader, 3})
+    cluster_.Inject(kRelayer, node, Tell(GiveUp{1}, cluster_.Id(kRelayer, 1)));
+  // Each long write has a short one behind it, whose allowance is small.
+  for (const size_t bytes : {2'000, 40'000, 400'000}) {
+    for (int round = 0; round < 30; ++round) {
+      const std::string value(bytes, static_cast<char>('a' + round));
+      cluster_.Put(kLeader, "long", value);
+      Run(round % 3 * kMillisecond);
+      cluster_.Put(0, "short", absl::StrCat(round));
+      cluster_.Put(3, "medium", value.substr(0, 1'500));
+      Run(250 * kMillisecond);
+      for (const int node : {0, kLeader, 3}) {
+        ASSERT_TRUE(cluster_.Get(node, "long") == value) << bytes;
+        ASSERT_EQ(cluster_.Get(node, "short"), absl::StrCat(round));
+        ASSERT_EQ(Count(node, MessageKind::kGiveUp), 0) << bytes;
+        ASSERT_TRUE(cluster_.faults(node).empty());
+      }
+    }
+  }
+  EXPECT_GT(Count(kRelayer, MessageKind::kSlice), 90);
+}
+
+// The delays lie on both sides of the limits for those sizes.
+INSTANTIATE_TEST_SUITE_P(
+    , FaultyRelayerTest,
+    ::testing::Values(std::pair(Trick::kDrops, 0),
+                      std::pair(Trick::kCorrupts, 0),
+                      std::pair(Trick::kCorrupts, 9 * kMillisecond),
+                      std::pair(Trick::kDelays, 9 * kMillisecond),
+                      std::pair(Trick::kDelays, 45 * kMillisecond),
+                      std::pair(Trick::kDelays, 170 * kMillisecond)));
+
+}  // namespace
+}  // namespace distdb::ordered
