@@ -31,13 +31,17 @@ uint64_t InWholeBlocks(uint64_t bytes) {
 }  // namespace
 
 uint64_t Disk::UsedBytes() const {
-  uint64_t bytes = 0;
-  for (const auto& [number, tracked] : inodes_) {
-    const struct stat found = tracked.inode->Stat();
+  for (const ino_t number : std::exchange(usage_.stale, {})) {
+    usage_.bytes -= usage_.of_inode[number];
+    usage_.of_inode.erase(number);
+    const auto known = inodes_.find(number);
+    if (known == inodes_.end()) continue;
+    const struct stat found = known->second.inode->Stat();
     if (S_ISREG(found.st_mode) && found.st_nlink > 0)
-      bytes += InWholeBlocks(static_cast<uint64_t>(found.st_size));
+      usage_.bytes += usage_.of_inode[number] =
+          InWholeBlocks(static_cast<uint64_t>(found.st_size));
   }
-  return bytes;
+  return usage_.bytes;
 }
 
 uint64_t Disk::FreeBytes() const {
@@ -63,6 +67,7 @@ Disk::Tracked* Disk::Track(Path path, int flags) {
   const struct stat found = inode->Stat();
   if (!S_ISREG(found.st_mode) && !S_ISDIR(found.st_mode)) return nullptr;
   if (inodes_.size() >= forget_at_size_) ForgetRemoved();
+  usage_.stale.insert(found.st_ino);
   return &inodes_.try_emplace(found.st_ino, Tracked{std::move(inode)})
               .first->second;
 }
@@ -95,6 +100,7 @@ void Disk::NoteWrite(int fd, uint64_t offset, absl::string_view bytes) {
                             ? &known->second
                             : Track({.name = PathOfDescriptor(fd).c_str()});
   if (file == nullptr) return;
+  if (known != inodes_.end()) usage_.stale.insert(known->first);
   file->last_change = ++changes_;
   file->inode->NoteWrite(offset, bytes, round_);
 }
@@ -167,6 +173,8 @@ void Disk::CutPower(const Dice& dice) {
   // A file whose removal was undone has a new inode number.
   for (const auto& [number, tracked] : std::exchange(inodes_, {}))
     inodes_.emplace(tracked.inode->Stat().st_ino, tracked);
+  usage_ = {};
+  for (const auto& [number, tracked] : inodes_) usage_.stale.insert(number);
 }
 
 }  // namespace distdb::host

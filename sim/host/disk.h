@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -101,6 +102,13 @@ class Disk {
         0;  // Unlike inode numbers, it is the same in each run.
   };
 
+  // A log has many segments, so only the files that may have changed are measured again.
+  struct Usage {
+    uint64_t bytes = 0;
+    std::map<ino_t, uint64_t> of_inode;
+    std::set<ino_t> stale;
+  };
+
   // Null unless the path names a regular file or a directory.
   Tracked* Track(Path path, int flags = 0);
   // The same, but it does not follow a symbolic link.
@@ -110,6 +118,7 @@ class Disk {
 
   Faults faults_;
   std::map<ino_t, Tracked> inodes_;
+  mutable Usage usage_;
   NameJournal names_;
   uint64_t round_ = 0;
   uint64_t changes_ = 0;
