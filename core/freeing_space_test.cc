@@ -233,8 +233,10 @@ class UnequalCheckpointsTest : public FreeingSpaceTest {
   // All at once, since the first would request a common checkpoint.
   void GetStuck() {
     for (int node = 0; node < kDown; ++node) cluster_.Step(node, kStuck);
-    for (int node = 0; node < kDown; ++node)
+    for (int node = 0; node < kDown; ++node) {
       ASSERT_LT(DiskBytes(node), 10'000u) << node;
+      cluster_.Step(node, kShort);
+    }
   }
   void FillDisks() {
     for (int node = 0; node < kDown; ++node) {
@@ -275,6 +277,7 @@ TEST_P(UnequalCheckpointsTest,
   });
   const uint64_t before = Snapshots(0);
   cluster_.Step(0, kStuck);
+  cluster_.Step(0, kShort);
   cluster_.Run(600 * kSecond);
   EXPECT_GT(Snapshots(0), before + 1);
   EXPECT_LE(Snapshots(0), before + 7);

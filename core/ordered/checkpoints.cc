@@ -110,7 +110,7 @@ void Checkpoints::NoteStateBytes(size_t bytes) {
 
 bool Checkpoints::MayRequest() const {
   // A full disk takes no request, and a node whose disk is full may be the one that lags.
-  return !legacy::IsReadOnly(node_.configuration) &&
+  return has_room_ && !legacy::IsReadOnly(node_.configuration) &&
          node_.configuration.IsVoter() && node_.CanVote() &&
          !node_.wal.journal().full();
 }

@@ -8,6 +8,7 @@
 #include "core/knob.h"
 #include "core/message.h"
 #include "core/ordered/entry_digests.h"
+#include "core/ordered/pace.h"
 #include "core/ordered/proofs.h"
 
 namespace distdb::ordered {
@@ -20,6 +21,7 @@ constexpr size_t kEchoedBytesMax = 256;
 constexpr size_t kDirectBytesMax = 1024;
 // Congestion grows so many times as fast as it drains.
 constexpr Duration kGrowth = 2;
+constexpr Duration kPauseTimeoutsMax = 10;
 
 size_t SliceBytes() { return Lowered(Knob::kSliceBytes, kSliceBytesMax); }
 // The simulator's entries are short, and its links are seldom backed up.
@@ -67,7 +69,7 @@ void Disseminator::Send(const Entry& entry, Effects& effects) {
 
 bool Disseminator::IsWorthRelaying(size_t bytes) const {
   return RelaysAll() ||
-         (bytes > kDirectBytesMax &&
+         (bytes > kDirectBytesMax && node_.now >= paused_until_ &&
           Congestion() >= node_.config.raft.election_timeout / 25);
 }
 
@@ -100,9 +102,14 @@ void Disseminator::HandleMissing(NodeId from, const Missing& missing,
       entries.At(missing.index).payload.is_on_disk())
     return;
   resent_[from.value()] = wanted;
+  const Entry& entry = entries.At(missing.index);
   effects.send.push_back(
-      {NodeSet::Of(from),
-       OrderOf(missing.view, missing.index, entries.At(missing.index))});
+      {NodeSet::Of(from), OrderOf(missing.view, missing.index, entry)});
+  // A timeout's worth of credit forgives the few slices that are late by chance.
+  const Duration timeout = node_.config.raft.election_timeout;
+  paused_until_ = std::min(std::max(paused_until_, node_.now - timeout) +
+                               2 * TimeBehind(entry.payload.size(), timeout),
+                           node_.now + kPauseTimeoutsMax * timeout);
 }
 
 void Disseminator::NoteLink(NodeId peer, bool is_backed_up) {

@@ -4,15 +4,15 @@
 //   leader ── SLICE ──► a follower, in turn ── SLICE ──► all other receivers
 //   leader ── HEADER ──► all: the ORDER's fields, and the payload's size and digest
 //
-// A receiver turns these back into the ORDER (reassembler.h), so the protocol does not see them. The
-// origin of a long write always gets only the header, since it still has its proposal.
+// A receiver turns these back into the ORDER (reassembler.h), so the protocol does not see them.
+// The origin of a long write always gets only the header, since it still has its proposal.
 //
 // Relaying adds a message delay, and a Byzantine relayer can add more. So the leader relays only
 // while it measures *congestion*: that grows while its links to more than f voters are backed up,
-// and drains while they are not. A relayer that holds slices back leaves those links idle, and
-// thereby ends the relaying.
+// and drains while they are not.
 //
 // A receiver that has waited too long says MISSING, and gets the ORDER after all. Nobody is blamed.
+// But each such byte pauses the relaying for a while, so a faulty relayer forces direct sending.
 
 #ifndef DISTDB_CORE_ORDERED_DISSEMINATOR_H_
 #define DISTDB_CORE_ORDERED_DISSEMINATOR_H_
@@ -49,7 +49,7 @@ class Disseminator {
   void NoteLink(NodeId peer, bool is_backed_up);
 
   void Fields(auto& archive) {
-    archive(congestion_, measured_at_, backed_up_, last_relayer_,
+    archive(congestion_, measured_at_, backed_up_, paused_until_, last_relayer_,
             InPlace{resent_});
   }
 
@@ -63,6 +63,7 @@ class Disseminator {
   Duration congestion_ = 0;
   Time measured_at_;
   NodeSet backed_up_;  // Since then.
+  Time paused_until_;
   uint32_t last_relayer_ = 0;
   std::vector<std::pair<View, Index>> resent_;  // By node, the last one.
 };

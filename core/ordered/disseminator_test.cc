@@ -1,5 +1,6 @@
 #include "core/ordered/disseminator.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <array>
@@ -10,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/ordered/messages.h"
+#include "core/ordered/pace.h"
 #include "core/ordered/reassembler.h"
 #include "core/ordered/test_util.h"
 #include "core/testing/cluster.h"
@@ -18,6 +20,9 @@ namespace distdb::ordered {
 namespace {
 
 using ::distdb::testing::InFlight;
+using ::testing::AllOf;
+using ::testing::Gt;
+using ::testing::Le;
 
 class DisseminatorTest : public ::testing::Test {
  protected:
@@ -27,6 +32,7 @@ class DisseminatorTest : public ::testing::Test {
   DisseminatorTest() {
     cluster_.Run(kSecond);
     cluster_.DropWhere([this](const InFlight& sent) {
+      if (!cluster_.alive(sent.to)) return true;
       sent_[sent.from] += sent.message.payload.size();
       received_[sent.to] += sent.message.payload.size();
       ++counts_[{sent.from, sent.message.kind}];
@@ -98,6 +104,28 @@ TEST_F(DisseminatorTest, EachByteLeavesTheLeaderOnceWhileItIsCongested) {
   EXPECT_EQ(Write(kLeader), 3u);
 }
 
+TEST_F(DisseminatorTest, SlicesThatDoNotMatchTheHeaderAreReplaced) {
+  BackUp({0, 2});
+  cluster_.EditSent([](InFlight& sent) {
+    if (sent.from == 2 && sent.message.kind == MessageKind::kSlice)
+      sent.message.payload =
+          Payload(std::string(sent.message.payload.size(), 'x'));
+  });
+  EXPECT_EQ(Write(kLeader), 3u);
+}
+
+TEST_F(DisseminatorTest, AVoterWaitsOnlyAPartOfTheLeadersAllowance) {
+  BackUp({0, 2});
+  cluster_.DropWhere([](const InFlight& sent) { return sent.from == 2; });
+  const Duration timeout = cluster_.config(0).raft.election_timeout;
+  for (const size_t bytes : {40'000, 100'000}) {
+    cluster_.Put(kLeader, "k", std::string(bytes, 'v'));
+    cluster_.Run((LeastAllowance(timeout) + TimeBehind(bytes, timeout)) * 6 /
+                 10);
+    EXPECT_EQ(cluster_.Get(0, "k").size(), bytes);
+  }
+}
+
 TEST_F(DisseminatorTest, AVoterThatIsDownRelaysNothing) {
   BackUp({0, 2});
   cluster_.Crash(3);
@@ -124,6 +152,79 @@ TEST_F(DisseminatorTest, OnlyTheLeadersSlicesAreForwarded) {
     cluster_.Settle();
     EXPECT_EQ(Count(0, MessageKind::kSlice), from == kLeader ? 2 : 0);
   }
+}
+
+TEST_F(DisseminatorTest, ALeaderGetsLittleMoreForwardedThanItCommits) {
+  const size_t budget = Reassembler::HeldBytesMax(cluster_.config(0));
+  const auto flood = [&] {
+    sent_ = {};
+    for (uint32_t number = 0; number < 2 * budget / 10'000; ++number) {
+      cluster_.Step(
+          0, Receive{NodeId(kLeader),
+                     SliceOf(99, number, NodeSet::Of(NodeId(2)), 10'000)});
+    }
+    return sent_[0];
+  };
+  EXPECT_THAT(flood(), AllOf(Gt(budget / 2), Le(budget)));
+  EXPECT_EQ(flood(), 0u);
+  Write(kLeader);
+  EXPECT_THAT(flood(), AllOf(Gt(kBytes / 2), Le(kBytes + 10'000)));
+}
+
+TEST_F(DisseminatorTest, NothingIsForwardedForASuspectedLeader) {
+  cluster_.Silence(kLeader);
+  cluster_.Put(0, "k", "v");
+  cluster_.Step(0, PeerDown{NodeId(kLeader)});
+  cluster_.Tick(0);
+  cluster_.network().clear();
+  cluster_.Step(
+      0, Receive{NodeId(kLeader), SliceOf(99, 0, NodeSet::Of(NodeId(2)), 1)});
+  for (const InFlight& sent : cluster_.network())
+    EXPECT_NE(sent.message.kind, MessageKind::kSlice);
+}
+
+TEST_F(DisseminatorTest, EntriesThatAreSentAgainPauseTheRelaying) {
+  BackUp({0, 2});
+  cluster_.EditSent([](InFlight& sent) {
+    if (sent.from == 2 && sent.message.kind == MessageKind::kSlice)
+      sent.message.payload = Payload(std::string("x"));
+  });
+  sent_ = {};
+  constexpr size_t kWrites = 200;
+  for (size_t i = 0; i < kWrites; ++i) {
+    cluster_.Put(kLeader, "k", std::string(kBytes, 'v'));
+    cluster_.Run(100 * kMillisecond);
+  }
+  EXPECT_LT(Count(0, MessageKind::kMissing), 50);
+  cluster_.EditSent(nullptr);
+  cluster_.Run(5 * kSecond);
+  EXPECT_EQ(Write(kLeader), 1u);
+}
+
+TEST_F(DisseminatorTest, AnEntryWhoseRequestIsLostIsFetchedBeforeTheTimeout) {
+  BackUp({0, 2});
+  cluster_.DropWhere([](const InFlight& sent) {
+    return sent.from == 2 || sent.message.kind == MessageKind::kMissing;
+  });
+  cluster_.Put(kLeader, "k", std::string(kBytes, 'v'));
+  cluster_.Run(400 * kMillisecond);
+  EXPECT_EQ(cluster_.Get(0, "k").size(), kBytes);
+}
+
+// Node 2 starves node 3 of a long write that commits without it, and then stops voting.
+TEST_F(DisseminatorTest, WhatOthersHaveAppliedEarnsARelayerNoTime) {
+  BackUp({0, 2});
+  bool votes = true;
+  cluster_.DropWhere([&](const InFlight& sent) {
+    return sent.from == 2 && (!votes || sent.to == 3);
+  });
+  cluster_.Put(kLeader, "long", std::string(3 * kBytes, 'v'));
+  cluster_.Run(kMillisecond);
+  ASSERT_EQ(cluster_.Get(0, "long").size(), 3 * kBytes);
+  votes = false;
+  cluster_.Put(0, "short", "v");
+  cluster_.Run(LeastAllowance(cluster_.config(0).raft.election_timeout));
+  EXPECT_EQ(cluster_.Get(0, "short"), "v");
 }
 
 TEST_F(DisseminatorTest, AFloodOfSlicesUsesOnlyItsSendersBudget) {
@@ -203,7 +304,7 @@ TEST_P(FaultyRelayerTest, NeitherStopsWritesNorFramesTheLeader) {
       }
     }
   }
-  EXPECT_GT(Count(kRelayer, MessageKind::kSlice), 90);
+  EXPECT_GT(Count(kRelayer, MessageKind::kSlice), 90) << "little was relayed";
 }
 
 // The delays lie on both sides of the limits for those sizes.

@@ -10,7 +10,6 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "core/check.h"
 #include "core/digest.h"
@@ -28,19 +27,6 @@
 #include "core/value_fields.h"
 
 namespace distdb::ordered {
-namespace {
-
-// A voter may enter a view that the others never reach, since they have withdrawn their suspicion.
-// It then serves its clients through the installed view, until f + 1 others have left that too.
-bool FollowsInstalledView(const NodeState& node,
-                          const ViewChangeMessages& view_changes) {
-  const NodeId leader = node.InstalledLeader();
-  return view_changes.VotersInLaterViews().size() <= node.quorums().faults &&
-         leader != node.self() && node.peers.IsUp(leader) &&
-         !node.views.is_abandoned();
-}
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<Engine>> Engine::Create(
     const Config& config, WellFormed well_formed,
@@ -139,6 +125,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   reconfiguration_.Tick(effects);
   node_.wal.Tick(now, effects);
   normal_case_.Tick(effects);
+  if (reassembler_.AwaitsNext()) leader_sent_at_ = now;
   reassembler_.Tick(effects);
   monitor_.Tick(effects);
   proposer_.Tick(effects);
@@ -217,6 +204,7 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       if (normal_case_.HandleAccept(from, message, effects)) {
         readmission_.NoteVote(from, ReadNumbers<Accept>(numbers).view);
         fetcher_.NoteVote();
+        reassembler_.NoteVote();
       }
       break;
     case MessageKind::kAsk:
@@ -399,7 +387,7 @@ void Engine::HandleRoundTrip(NodeId peer, Duration time) {
 }
 
 void Engine::HandleTransit(const Transit& transit) {
-  if (fetcher_.IsLeaderSending()) leader_sent_at_ = node_.now;
+  if (IsLeaderSending()) leader_sent_at_ = node_.now;
   node_.peers.NoteTransit(transit);
   normal_case_.disseminator().NoteLink(transit.peer, transit.is_backed_up);
 }
@@ -693,9 +681,7 @@ Time Engine::CatchUpAt() const {
   const Time usual = behind_since_ + interval;
   if (fetcher_.target() != nullptr || transfer_.IsActive()) return usual;
   // Votes overtake entries. A Byzantine leader may only claim to send them, so the wait is bounded.
-  const Time arrival = fetcher_.IsLeaderSending() || reassembler_.AwaitsNext()
-                           ? kNever
-                           : leader_sent_at_ + interval;
+  const Time arrival = IsLeaderSending() ? kNever : leader_sent_at_ + interval;
   return std::max(
       usual,
       std::min(arrival, behind_since_ + node_.config.raft.election_timeout));
@@ -720,90 +706,6 @@ Time Engine::NextDeadline() const {
                 read_fallback_.NextDeadline(), fetcher_.NextDeadline(),
                 checkpoints_.NextDeadline(), ReadRoundAt(), CatchUpAt(),
                 reassembler_.NextDeadline(), retransmit_at_}));
-}
-
-// --- Queries ---
-
-absl::Status Engine::Admission() const {
-  if (node_.configuration.members().listeners.Contains(node_.self())) {
-    return absl::UnavailableError(
-        "this node is still catching up; use another node");
-  }
-  if (certificates_.is_refounded()) {
-    return absl::UnavailableError(
-        "this node has lost its disk together with other voters, and must not "
-        "serve: back up a node that still has the data, and restore that "
-        "backup into a new cluster");
-  }
-  return node_.wal.snapshots().Admission();
-}
-
-std::optional<Leadership> Engine::Leads() const {
-  if (!node_.views.IsNormal() && FollowsInstalledView(node_, view_changes_))
-    return Leadership{node_.InstalledLeader(), node_.installed_view()};
-  // A restarted node does not lead the view in which it finds itself.
-  const bool has_led = node_.leader() == node_.self() && !node_.views.MayLead();
-  if (!node_.views.IsNormal() || has_led)
-    return Leadership{std::nullopt, node_.view()};
-  return Leadership{node_.leader(), node_.view()};
-}
-
-bool Engine::Counts(NodeId node) const {
-  if (node_.quorums().voters.Contains(node)) {
-    return node == node_.self() ? node_.CanVote()
-                                : !readmission_.IsAwaited(node) &&
-                                      !certificates_.IsRefounded(node);
-  }
-  // An observer that has lost its disk may have to wait for a newer checkpoint.
-  if (node == node_.self() && LacksState()) return false;
-  // Any other member counts once it has the configuration that names it.
-  const Index has = node == node_.self() ? node_.log.applied_index()
-                                         : node_.peers.CommitIndexOf(node);
-  return node_.configuration.members().All().Contains(node) &&
-         has >= node_.configuration.first_view().place.index;
-}
-
-Seq Engine::Watermark(NodeId origin) const {
-  return node_.log.applied_sessions()[origin.value()].seq;
-}
-
-PeerView Engine::View(NodeId peer) const {
-  return {.up = node_.peers.IsUp(peer),
-          .watermarks = node_.log.entries().WritesUpTo(
-              std::max(node_.peers.CommitIndexOf(peer),
-                       checkpoints_.replicated_index()),
-              node_.log.applied_index(), node_.log.applied_sessions())};
-}
-
-MemoryUse Engine::Memory() const {
-  return {.open_payloads = node_.proposals.bytes(),
-          .retained_payloads = node_.log.entries().bytes(),
-          .journal = node_.wal.journal().size() * sizeof(Record) +
-                     node_.wal.snapshots().payload_bytes()};
-}
-
-void Engine::Describe(StateListener& listener) const {
-  listener.OnLine("ordered",
-                  node_.views.IsNormal() ? "is in" : "is changing to",
-                  absl::StrCat("view ", node_.view(), ", led by p",
-                               node_.leader().value()));
-  if (monitor_.suspected_view() == node_.view()) {
-    listener.OnLine("ordered", "leader", "is suspected by this node");
-  }
-  if (!node_.views.IsNormal() && node_.InstalledLeader() != node_.self()) {
-    const char* why = monitor_.Verdict();
-    listener.OnLine("ordered", "last leader", why);
-  }
-  listener.OnLine("ordered", "log",
-                  absl::StrCat("up to ", node_.log.last_index(),
-                               ", accepted up to ", node_.log.accepted_index(),
-                               ", committed up to ", node_.log.commit_index()));
-  if (node_.configuration.pending().has_value()) {
-    listener.OnLine(
-        "ordered", "members",
-        absl::StrCat("change at entry ", node_.configuration.pending_index(),
-                     ", once enough nodes have endorsed it"));
-  }
 }
 
 void Engine::Save(FieldWriter& writer) const { writer(*this); }

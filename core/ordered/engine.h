@@ -187,6 +187,9 @@ class Engine final : public Replicator {
   void DiscardState(Effects& effects);
   // Whether no entries can bring this node further.
   bool LacksState() const;
+  bool IsLeaderSending() const {
+    return fetcher_.IsLeaderSending() || reassembler_.AwaitsNext();
+  }
   void RestartCatchUpTimer();
   void CatchUp(Effects& effects);
   void HandleFetchFailure(LogFetcher::Failure failure, Effects& effects);

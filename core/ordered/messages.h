@@ -12,6 +12,7 @@
 #include "core/numbers.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/layouts.h"
+#include "core/ordered/relay_messages.h"
 #include "core/record.h"
 #include "core/sequence/messages.h"
 #include "core/snapshot/value_messages.h"
@@ -35,55 +36,6 @@ struct Order {
     list("life", life);
     list("index", index);
     list("asked", asked);
-  }
-};
-
-// The leader's ORDER of a write, with the payload's digest in place of the payload (disseminator.h).
-struct Header {
-  static constexpr MessageKind kKind = MessageKind::kHeader;
-  View view = 0;
-  uint32_t life = 0;
-  Index index = 0;
-  uint32_t bytes = 0;  // Of the payload.
-  uint32_t congestion_ms = 0;
-
-  template <typename List>
-  constexpr void Numbers(List& list) {
-    list("view", view);
-    list("life", life);
-    list("index", index);
-    list("bytes", bytes);
-    list("congestion_ms", congestion_ms);
-  }
-};
-
-// A part of that payload, from the leader or from a voter that forwards it.
-struct Slice {
-  static constexpr MessageKind kKind = MessageKind::kSlice;
-  View view = 0;
-  uint32_t number = 0;
-  Index index = 0;
-  uint64_t forward_to = 0;  // The bits of a NodeSet.
-
-  template <typename List>
-  constexpr void Numbers(List& list) {
-    list("view", view);
-    list("number", number);
-    list("index", index);
-    list("forward_to", forward_to);
-  }
-};
-
-// To the leader: "I could not complete this entry. Send me its ORDER."
-struct Missing {
-  static constexpr MessageKind kKind = MessageKind::kMissing;
-  View view = 0;
-  Index index = 0;
-
-  template <typename List>
-  constexpr void Numbers(List& list) {
-    list("view", view);
-    list("index", index);
   }
 };
 

@@ -59,14 +59,10 @@ std::optional<Message> Reassembler::HandleSlice(NodeId from,
                                                 const Message& message,
                                                 Effects& effects) {
   DropObsolete();
-  auto slice = ReadNumbers<Slice>(message.digest);
+  const auto slice = ReadNumbers<Slice>(message.digest);
   if (!Follows(slice.view) || !node_.quorums().voters.Contains(from))
     return std::nullopt;
-  const NodeSet to = NodeSet(std::exchange(slice.forward_to, 0)).Without(from) &
-                     node_.others() & node_.peers.taking_slices();
-  if (!to.empty() && from == node_.InstalledLeader() &&
-      node_.configuration.IsVoter())
-    effects.send.push_back({to, node_.MessageOf(slice, message.payload)});
+  if (from == node_.InstalledLeader()) Forward(slice, message.payload, effects);
   uint64_t& held = held_bytes_[from.value()];
   if (slice.index <= node_.log.last_index() ||
       held + CostOf(message.payload) > HeldBytesMax(node_.config))
@@ -78,6 +74,20 @@ std::optional<Message> Reassembler::HandleSlice(NodeId from,
   slices.bytes += message.payload.size();
   held += CostOf(message.payload);
   return Assemble(slice.index, effects);
+}
+
+// A Byzantine leader must not fill the links on which a voter complains about it.
+void Reassembler::Forward(Slice slice, const Payload& bytes, Effects& effects) {
+  const NodeSet to = NodeSet(std::exchange(slice.forward_to, 0))
+                         .Without(node_.InstalledLeader()) &
+                     node_.others() & node_.peers.taking_slices();
+  const uint64_t applied = node_.log.applied_bytes();
+  const uint64_t repaid_at = std::max(repaid_at_, applied) + CostOf(bytes);
+  if (to.empty() || !node_.configuration.IsVoter() || !node_.views.IsNormal() ||
+      monitor_.Suspects() || repaid_at > applied + HeldBytesMax(node_.config))
+    return;
+  repaid_at_ = repaid_at;
+  effects.send.push_back({to, node_.MessageOf(slice, bytes)});
 }
 
 std::optional<Message> Reassembler::Assemble(Index index, Effects& effects) {
@@ -130,16 +140,36 @@ Time Reassembler::DeadlineAfter(Duration congestion) const {
     wait = std::min({wait, TimeBehind(ahead, timeout) / 2,
                      std::max(timeout, monitor_.LargeEntriesTimeout()) / 3});
   }
+  return EarliestDeadline() + wait;
+}
+
+Time Reassembler::EarliestDeadline() const {
   // No relayer can inflate this round trip.
   const Duration round_trip =
       node_.peers.WayTo(node_.TypicalVoter()).round_trip();
-  return node_.now + std::max(LeastAllowance(timeout) / 2, round_trip) + wait;
+  return node_.now +
+         std::max(LeastAllowance(node_.config.raft.election_timeout) / 2,
+                  round_trip);
 }
 
 void Reassembler::NoteOrder(Index index) {
   if (!headers_.empty())
     HurryBefore(index,
                 DeadlineAfter(Disseminator::CongestionMax(node_.config)));
+}
+
+// What others have applied no longer excuses the leader there.
+void Reassembler::NoteVote() {
+  const Index committed = node_.peers.CommitIndexOf(node_.InstalledLeader());
+  if (!headers_.empty() && headers_.begin()->first <= committed)
+    HurryBefore(committed + 1, EarliestDeadline());
+}
+
+bool Reassembler::AwaitsNext() const {
+  const Index next = node_.log.last_index() + 1;
+  return headers_.contains(next) &&
+         (next > asked_up_to_ ||
+          node_.peers.WayTo(node_.InstalledLeader()).brings());
 }
 
 void Reassembler::HurryBefore(Index index, Time deadline) {
@@ -159,13 +189,14 @@ void Reassembler::Tick(Effects& effects) {
     AskUpTo(headers_.upper_bound(asked_up_to_)->first, effects);
 }
 
-// In ascending order, as the leader expects. The headers stay, since late slices may still be first.
+// In ascending order, as the leader expects. The headers stay, since late slices may yet come.
 void Reassembler::AskUpTo(Index index, Effects& effects) {
   for (auto each = headers_.upper_bound(asked_up_to_);
        each != headers_.end() && each->first <= index; ++each) {
     asked_up_to_ = each->first;
-    node_.Send(NodeSet::Of(node_.InstalledLeader()),
-               Missing{view_, asked_up_to_}, effects);
+    node_.Send(
+        NodeSet::Of(node_.InstalledLeader()) & node_.peers.taking_slices(),
+        Missing{view_, asked_up_to_}, effects);
   }
 }
 

@@ -1,14 +1,16 @@
 // Reassembler: forwards the leader's slices, and turns headers and slices back into its ORDERs
 // (disseminator.h).
 //
-// A header comes over the leader's own link, and has the payload's digest. So a relayer can delay or
-// corrupt an entry, but not forge it. In either case this node asks the leader for the whole entry.
+// A header comes over the leader's own link, and has the payload's digest. So a relayer can delay
+// or corrupt an entry, but not forge it. In either case this node asks the leader for the whole
+// entry.
 //
-// A relayer must not make the leader look slow. So a voter asks before any entry, be it incomplete or
-// behind an incomplete one, has waited for half of what a write is allowed (pace.h). No node waits for
-// longer than the leader's links have been congested, and a round trip.
+// A relayer must not make the leader look slow. So a voter asks before any entry, be it incomplete
+// or behind an incomplete one, has waited for half of what a write is allowed (pace.h). No node
+// waits for longer than the leader's links have been congested, and a round trip.
 //
-// Invariant: the slices of each voter take at most HeldBytesMax.
+// Invariants: the slices of each voter take at most HeldBytesMax. This node forwards at most that
+// much more than it applies, and nothing for a leader that it suspects.
 
 #ifndef DISTDB_CORE_ORDERED_REASSEMBLER_H_
 #define DISTDB_CORE_ORDERED_REASSEMBLER_H_
@@ -24,6 +26,7 @@
 #include "core/fields.h"
 #include "core/message.h"
 #include "core/ordered/leader_monitor.h"
+#include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/normal_case.h"
 #include "core/payload.h"
@@ -45,9 +48,7 @@ class Reassembler {
   }
   size_t HeldBytesOf(NodeId voter) const { return held_bytes_[voter.value()]; }
   // Whether the entry that the log needs next is on its way.
-  bool AwaitsNext() const {
-    return headers_.contains(node_.log.last_index() + 1);
-  }
+  bool AwaitsNext() const;
   Time NextDeadline() const;
 
   // These return the leader's ORDER, if the message has completed it.
@@ -55,15 +56,16 @@ class Reassembler {
                                       Effects& effects);
   std::optional<Message> HandleSlice(NodeId from, const Message& message,
                                      Effects& effects);
-  // The leader has sent this entry whole, and it has had to be buffered.
+  // The leader has sent this entry whole. It may be waiting behind incomplete ones.
   void NoteOrder(Index index);
+  void NoteVote();
   void Tick(Effects& effects);
   // Forgets what the log has got, or what is of another view.
   void DropObsolete();
 
   void Fields(auto& archive) {
     archive(view_, headers_, announced_bytes_, asked_up_to_, slices_,
-            InPlace{held_bytes_});
+            InPlace{held_bytes_}, repaid_at_);
   }
 
  private:
@@ -89,8 +91,10 @@ class Reassembler {
   bool Follows(View view) const {
     return view == node_.installed_view() && !node_.views.is_abandoned();
   }
+  void Forward(Slice slice, const Payload& bytes, Effects& effects);
   // Until when an entry that arrives now may wait for relayers.
   Time DeadlineAfter(Duration congestion) const;
+  Time EarliestDeadline() const;
   void HurryBefore(Index index, Time deadline);
   std::optional<Message> Assemble(Index index, Effects& effects);
   std::optional<Message> Complete(Index index, Payload payload,
@@ -102,6 +106,8 @@ class Reassembler {
   const NodeState& node_;
   const LeaderMonitor& monitor_;
   const NormalCase& normal_case_;
+  // Once the log has applied so many bytes, they have paid for all that was forwarded.
+  uint64_t repaid_at_ = 0;
   View view_ = 0;  // Of all that follows.
   std::map<Index, Announced> headers_;
   uint64_t announced_bytes_ = 0;  // The sum of their sizes.

@@ -26,7 +26,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
-from overload_cluster import SYSTEMS, LimitedCluster, cpu_controller
+from overload_cluster import FOLLOWERS, SYSTEMS, LimitedCluster, cpu_controller
 from overload_load import DEADLINE, STEADY, TICKS, Load, build_generator, put_at_once
 from overload_report import FAULTS, LIGHT, Result, chart, columns, combine, misses, number, tables
 from slow_network import Line, Network, enter_own_network
@@ -58,6 +58,8 @@ class Cell:
             setting = f'{args.cores:g} cores' if cpu_controller() else 'one shared core'
         if args.fsync_ms:
             setting += f', fsyncs of {args.fsync_ms} ms'
+        if args.follower:
+            setting += f', one follower: {args.follower}'
         if args.loss:
             self.network.lose(args.loss)
             setting += f', {args.loss:g}% loss'
@@ -78,7 +80,7 @@ class Cell:
     def start(self, phase: str) -> Iterator[tuple[LimitedCluster, Load]]:
         args, system = self.args, self.common.system
         with (LimitedCluster(args.etcd if system == 'etcd' else args.distdb, system, self.network,
-                             args.memory_max, args.fsync_ms) as cluster,
+                             args.memory_max, args.fsync_ms, args.follower) as cluster,
               Load(cluster.client_urls, self.common.size, args.connections, self.leases) as load):
             while (not load.run(0)['modest ok']
                    or load.during(0, load.now)['leases granted'] < self.leases):
@@ -234,6 +236,8 @@ def parse_arguments() -> argparse.Namespace:
     add('--round_trip_ms', type=int, default=0, help='distance between nodes with limited links')
     add('--fsync_ms', type=int, default=0, help='what each fsync takes; needs strace')
     add('--loss', type=float, default=0, help='percentage of packets lost between nodes')
+    add('--follower', choices=FOLLOWERS, default='',
+        help='one follower is down, or relays slices wrongly in mode ordered')
     add('--cores', type=float, default=0.1, help='CPU quota of each node')
     add('--memory_max', type=int, default=512, help="distdb's memory limit in MiB")
     add('--connections', type=int, default=12, help='connections of the greedy clients')
@@ -264,6 +268,8 @@ def parse_arguments() -> argparse.Namespace:
     for flag in {'etcd' if system == 'etcd' else 'distdb' for system in args.only.split(',')}:
         if not shutil.which(getattr(args, flag)):
             parser.error(f'{getattr(args, flag)} was not found; give its path with --{flag}')
+    if args.follower not in ('', 'down') and {*args.only.split(',')} - {'ordered', 'voters'}:
+        parser.error(f'--follower={args.follower} needs --only=ordered or --only=voters')
     if args.loss and not shutil.which('nft'):
         parser.error('--loss needs nft: apt-get install nftables')
     if args.fsync_ms and not shutil.which('strace'):

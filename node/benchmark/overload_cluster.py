@@ -13,6 +13,8 @@ from slow_network import CONTROL, PEERS, Network  # noqa: E402
 
 # The voters and endpoints of each system. In `voters`, mode ordered runs without endpoints.
 SYSTEMS = {'etcd': (3, 0), 'raft': (3, 0), 'ordered': (4, 2), 'voters': (4, 0), 'bracha': (4, 0)}
+FOLLOWERS = ('down', 'drop_slices', 'false_slices')
+LYING_NODE = 'node/testing/lying_node'
 PERIOD_US = 20_000  # Of a CPU quota; far below all timeouts.
 
 
@@ -29,7 +31,8 @@ class LimitedCluster(Servers):
     """Clients reach the nodes by links without a limit."""
 
     def __init__(self, program: str, system: str, network: Network, memory_mib: int,
-                 fsync_ms: int = 0) -> None:
+                 fsync_ms: int = 0, follower: str = '') -> None:
+        """`follower`: what the last voter does wrong, as one of FOLLOWERS."""
         super().__init__(program, system, network.machines)
         self.network = network
         self.memory_mib = memory_mib
@@ -38,6 +41,9 @@ class LimitedCluster(Servers):
                           '-etrace=fsync,fdatasync',
                           f'-einject=fsync,fdatasync:delay_enter={fsync_ms}ms'] if fsync_ms else []
         self.voters = SYSTEMS[system][0]
+        self.follower = follower
+        if follower not in ('', 'down'):
+            self.programs[self.voters - 1] = LYING_NODE
         self.hosts = [f'{PEERS}{node + 1}' for node in range(network.machines)]
         self.cgroups: set[Path] = set()
 
@@ -63,6 +69,13 @@ class LimitedCluster(Servers):
                                      config.read_text()))
             self.configure(node, f'http_address: "{url.removeprefix("http://")}"\n'
                                  'allow_plain_http: true\n')
+
+    def set_up(self) -> None:
+        super().set_up()
+        if self.follower == 'down':
+            self.kill(self.voters - 1)
+        elif self.follower:
+            (self.data / 'trick').write_text(self.follower)
 
     def command(self, node: int) -> list[str]:
         if self.name != 'etcd':
