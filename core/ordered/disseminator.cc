@@ -16,12 +16,15 @@ namespace {
 
 // A link sends so much without cutting it again.
 constexpr size_t kSliceBytesMax = 16'000;
-// Up to these sizes, a header or a relayer saves too little.
+// Below these sizes, a further slice or a header saves too little.
+constexpr size_t kSliceBytesMin = 2048;
 constexpr size_t kEchoedBytesMax = 256;
-constexpr size_t kDirectBytesMax = 1024;
 // Congestion grows so many times as fast as it drains.
 constexpr Duration kGrowth = 2;
-constexpr Duration kPauseTimeoutsMax = 10;
+// In election timeouts. The credit forgives the few slices that are late by chance.
+constexpr Duration kCongestionMax = 2;
+constexpr Duration kPauseCredit = 4;
+constexpr Duration kPauseMax = 10;
 
 size_t SliceBytes() { return Lowered(Knob::kSliceBytes, kSliceBytesMax); }
 // The simulator's entries are short, and its links are seldom backed up.
@@ -35,47 +38,71 @@ Message OrderOf(View view, Index index, const Entry& entry) {
 }  // namespace
 
 void Disseminator::Send(const Entry& entry, Effects& effects) {
-  const Index index = node_.log.last_index() + 1;
-  const size_t bytes = entry.payload.size();
+  const NodeSet voters = node_.quorums().voters;
   NodeSet by_header;
-  if (entry.IsWrite() && (bytes > kEchoedBytesMax || RelaysAll())) {
+  if (entry.IsWrite()) {
     const NodeSet able = node_.others() & node_.peers.taking_slices();
     const NodeSet receivers = able.Without(entry.instance.origin);
-    const NodeSet relayers =
-        (receivers & node_.quorums().voters).Where([this](NodeId voter) {
-          return node_.votes.ViewOf(voter) == node_.view();
-        });
-    const bool relays = relayers.size() > 1 && IsWorthRelaying(bytes);
-    if (relays) SendSlices(entry.payload, relayers, receivers, effects);
-    by_header = relays ? able : able & NodeSet::Of(entry.instance.origin);
+    const NodeSet relayers = (receivers & voters).Where([this](NodeId voter) {
+      return node_.votes.ViewOf(voter) == node_.view();
+    });
+    if (relayers.size() > 1 && ShouldRelay()) {
+      SendSlices(entry.payload, relayers, receivers, effects);
+      by_header = able;
+    } else if (entry.payload.size() > kEchoedBytesMax) {
+      by_header = able & NodeSet::Of(entry.instance.origin);
+    }
   }
   if (!by_header.empty()) {
-    const Header header{
-        .view = node_.view(),
-        .life = entry.life,
-        .index = index,
-        .bytes = static_cast<uint32_t>(bytes),
-        .congestion_ms = static_cast<uint32_t>(Congestion() / kMillisecond)};
-    const Digest content =
-        ContentDigest(*node_.config.digester, entry.instance, entry.payload);
-    effects.send.push_back({by_header, Tell(header, entry.instance,
-                                            Payload(WriteDigest(content)))});
+    SendHeader(by_header & voters, entry, WaitOfVoters(entry), effects);
+    // These do not judge the leader, and their headers overtake its whole queue of slices.
+    SendHeader(by_header.Where(
+                   [voters](NodeId node) { return !voters.Contains(node); }),
+               entry, Congestion(), effects);
   }
   const NodeSet direct = node_.others().Where(
       [by_header](NodeId other) { return !by_header.Contains(other); });
-  if (!direct.empty())
-    effects.send.push_back({direct, OrderOf(node_.view(), index, entry)});
+  if (!direct.empty()) {
+    effects.send.push_back(
+        {direct, OrderOf(node_.view(), node_.log.last_index() + 1, entry)});
+  }
 }
 
-bool Disseminator::IsWorthRelaying(size_t bytes) const {
+bool Disseminator::ShouldRelay() const {
   return RelaysAll() ||
-         (bytes > kDirectBytesMax && node_.now >= paused_until_ &&
-          Congestion() >= node_.config.raft.election_timeout / 25);
+         (node_.now >= paused_until_ &&
+          Congestion() >= LeastAllowance(node_.config.raft.election_timeout));
+}
+
+Duration Disseminator::WaitOfVoters(const Entry& entry) const {
+  const Duration timeout = node_.config.raft.election_timeout;
+  const size_t backlog = node_.log.entries().BytesBetween(
+      node_.log.commit_index(), node_.log.last_index());
+  return std::min({Congestion(),
+                   TimeBehind(backlog + entry.payload.size(), timeout) / 2,
+                   std::max(timeout, monitor_.LargeEntriesTimeout()) / 3});
+}
+
+void Disseminator::SendHeader(NodeSet to, const Entry& entry, Duration wait,
+                              Effects& effects) const {
+  if (to.empty()) return;
+  const Header header{.view = node_.view(),
+                      .life = entry.life,
+                      .index = node_.log.last_index() + 1,
+                      .bytes = static_cast<uint32_t>(entry.payload.size()),
+                      .wait_ms = static_cast<uint32_t>(wait / kMillisecond)};
+  const Digest content =
+      ContentDigest(*node_.config.digester, entry.instance, entry.payload);
+  effects.send.push_back(
+      {to, Tell(header, entry.instance, Payload(WriteDigest(content)))});
 }
 
 void Disseminator::SendSlices(const Payload& payload, NodeSet relayers,
                               NodeSet receivers, Effects& effects) {
-  const size_t count = (payload.size() + SliceBytes() - 1) / SliceBytes();
+  // The relayers work in parallel, so each gets a part even of a shorter entry.
+  const size_t count = std::max(
+      (payload.size() + SliceBytes() - 1) / SliceBytes(),
+      std::min<size_t>(relayers.size(), payload.size() / kSliceBytesMin));
   for (uint32_t number = 0; number < count; ++number) {
     const NodeSet later = relayers.Where(
         [this](NodeId voter) { return voter.value() > last_relayer_; });
@@ -105,11 +132,11 @@ void Disseminator::HandleMissing(NodeId from, const Missing& missing,
   const Entry& entry = entries.At(missing.index);
   effects.send.push_back(
       {NodeSet::Of(from), OrderOf(missing.view, missing.index, entry)});
-  // A timeout's worth of credit forgives the few slices that are late by chance.
   const Duration timeout = node_.config.raft.election_timeout;
-  paused_until_ = std::min(std::max(paused_until_, node_.now - timeout) +
-                               2 * TimeBehind(entry.payload.size(), timeout),
-                           node_.now + kPauseTimeoutsMax * timeout);
+  paused_until_ =
+      std::min(std::max(paused_until_, node_.now - kPauseCredit * timeout) +
+                   2 * TimeBehind(entry.payload.size(), timeout),
+               node_.now + kPauseMax * timeout);
 }
 
 void Disseminator::NoteLink(NodeId peer, bool is_backed_up) {
@@ -119,7 +146,7 @@ void Disseminator::NoteLink(NodeId peer, bool is_backed_up) {
 }
 
 Duration Disseminator::Congestion() const {
-  const Duration most = CongestionMax(node_.config);
+  const Duration most = kCongestionMax * node_.config.raft.election_timeout;
   const Duration time = std::min(node_.now - measured_at_, most);
   const bool grows =
       (backed_up_ & node_.OtherVoters()).size() > node_.quorums().faults;

@@ -11,8 +11,10 @@
 // while it measures *congestion*: that grows while its links to more than f voters are backed up,
 // and drains while they are not.
 //
-// A receiver that has waited too long says MISSING, and gets the ORDER after all. Nobody is blamed.
-// But each such byte pauses the relaying for a while, so a faulty relayer forces direct sending.
+// A header says how long the entry may wait for relayers: no longer than the congestion, and at a
+// voter half of what that write is allowed (pace.h). So no relayer makes the leader look slow.
+// Then the receiver says MISSING, and gets the ORDER after all. Nobody is blamed. But each such
+// byte pauses the relaying for a while, so a faulty relayer forces direct sending.
 
 #ifndef DISTDB_CORE_ORDERED_DISSEMINATOR_H_
 #define DISTDB_CORE_ORDERED_DISSEMINATOR_H_
@@ -25,6 +27,7 @@
 #include "core/effects.h"
 #include "core/fields.h"
 #include "core/node_set.h"
+#include "core/ordered/leader_monitor.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
 #include "core/payload.h"
@@ -35,12 +38,10 @@ namespace distdb::ordered {
 
 class Disseminator {
  public:
-  explicit Disseminator(const NodeState& node)
-      : node_(node), resent_(static_cast<size_t>(node.config.nodes)) {}
-
-  static Duration CongestionMax(const Config& config) {
-    return 2 * config.raft.election_timeout;
-  }
+  Disseminator(const NodeState& node, const LeaderMonitor& monitor)
+      : node_(node),
+        monitor_(monitor),
+        resent_(static_cast<size_t>(node.config.nodes)) {}
 
   // Sends the entry that the leader is about to append.
   void Send(const Entry& entry, Effects& effects);
@@ -55,11 +56,15 @@ class Disseminator {
 
  private:
   Duration Congestion() const;
-  bool IsWorthRelaying(size_t bytes) const;
+  bool ShouldRelay() const;
+  Duration WaitOfVoters(const Entry& entry) const;
+  void SendHeader(NodeSet to, const Entry& entry, Duration wait,
+                  Effects& effects) const;
   void SendSlices(const Payload& payload, NodeSet relayers, NodeSet receivers,
                   Effects& effects);
 
   const NodeState& node_;
+  const LeaderMonitor& monitor_;
   Duration congestion_ = 0;
   Time measured_at_;
   NodeSet backed_up_;  // Since then.

@@ -126,6 +126,19 @@ TEST_F(DisseminatorTest, AVoterWaitsOnlyAPartOfTheLeadersAllowance) {
   }
 }
 
+TEST_F(DisseminatorTest, AnEntryThatIsCompleteEarlyHurriesNoOther) {
+  BackUp({0, 2});
+  cluster_.DropWhere([this](const InFlight& sent) {
+    ++counts_[{sent.from, sent.message.kind}];
+    return sent.from == 2;
+  });
+  cluster_.Put(kLeader, "long", std::string(kBytes, 'v'));
+  cluster_.Run(kMillisecond);
+  cluster_.Put(0, "own", "v");
+  cluster_.Run(50 * kMillisecond);
+  EXPECT_EQ(Count(0, MessageKind::kMissing), 0);
+}
+
 TEST_F(DisseminatorTest, AVoterThatIsDownRelaysNothing) {
   BackUp({0, 2});
   cluster_.Crash(3);
@@ -195,7 +208,7 @@ TEST_F(DisseminatorTest, EntriesThatAreSentAgainPauseTheRelaying) {
     cluster_.Put(kLeader, "k", std::string(kBytes, 'v'));
     cluster_.Run(100 * kMillisecond);
   }
-  EXPECT_LT(Count(0, MessageKind::kMissing), 50);
+  EXPECT_LT(Count(0, MessageKind::kMissing), 60);
   cluster_.EditSent(nullptr);
   cluster_.Run(5 * kSecond);
   EXPECT_EQ(Write(kLeader), 1u);

@@ -175,12 +175,11 @@ void Engine::HandleMessage(NodeId from, const Message& message,
                            effects);
         // Part of a log changes nothing, and Advance is slow in a view change.
         if (fetcher_.target() != nullptr) return;
-      } else if (normal_case_.HandleOrder(from, message, effects) &&
-                 node_.log.commit_index() >= awaited_commit_) {
-        RestartCatchUpTimer();
+      } else {
+        HandleOrder(from, message, effects);
+        if (from == node_.InstalledLeader())
+          reassembler_.NoteOrder(ReadNumbers<Order>(numbers).index);
       }
-      if (from == node_.InstalledLeader())
-        reassembler_.NoteOrder(ReadNumbers<Order>(numbers).index);
       break;
     case MessageKind::kHeader:
     case MessageKind::kSlice: {
@@ -188,9 +187,10 @@ void Engine::HandleMessage(NodeId from, const Message& message,
           message.kind == MessageKind::kHeader
               ? reassembler_.HandleHeader(from, message, effects)
               : reassembler_.HandleSlice(from, message, effects);
-      if (order.has_value())
-        HandleMessage(node_.InstalledLeader(), *order, effects);
-      return;
+      if (!order.has_value() || Ignores(node_.InstalledLeader(), *order))
+        return;
+      HandleOrder(node_.InstalledLeader(), *order, effects);
+      break;
     }
     case MessageKind::kMissing:
       return normal_case_.disseminator().HandleMissing(
@@ -204,7 +204,6 @@ void Engine::HandleMessage(NodeId from, const Message& message,
       if (normal_case_.HandleAccept(from, message, effects)) {
         readmission_.NoteVote(from, ReadNumbers<Accept>(numbers).view);
         fetcher_.NoteVote();
-        reassembler_.NoteVote();
       }
       break;
     case MessageKind::kAsk:
@@ -274,6 +273,13 @@ bool Engine::Ignores(NodeId from, const Message& message) const {
           ListOf(ReadNumbers<Safe>(numbers).view) > 0) ||
          (kind == MessageKind::kBegun &&
           ListOf(ReadNumbers<Begun>(numbers).view) > 0);
+}
+
+void Engine::HandleOrder(NodeId from, const Message& message,
+                         Effects& effects) {
+  if (normal_case_.HandleOrder(from, message, effects) &&
+      node_.log.commit_index() >= awaited_commit_)
+    RestartCatchUpTimer();
 }
 
 void Engine::HandlePropose(NodeId from, const Message& message,

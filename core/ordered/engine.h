@@ -167,6 +167,7 @@ class Engine final : public Replicator {
   // Whether this node, in its present state, must not act on the message.
   bool Ignores(NodeId from, const Message& message) const;
   // These messages concern more than one component.
+  void HandleOrder(NodeId from, const Message& message, Effects& effects);
   void HandlePropose(NodeId from, const Message& message, Effects& effects);
   void HandleSafe(NodeId from, const Message& message, Effects& effects);
   void HandleBegun(NodeId from, const Message& message, Effects& effects);
@@ -209,7 +210,7 @@ class Engine final : public Replicator {
   LeaderMonitor monitor_{node_, view_changes_, &node_.views};
   NormalCase normal_case_{node_,        &node_.log, &node_.votes,
                           &node_.peers, &node_.wal, &monitor_};
-  Reassembler reassembler_{node_, monitor_, normal_case_};
+  Reassembler reassembler_{node_, monitor_};
   HeldWrites held_{node_};
   Proposer proposer_{node_, &node_.proposals, &held_, &normal_case_, &monitor_};
   ReadFallback read_fallback_{node_, &reads_, &proposer_};

@@ -171,7 +171,7 @@ class NormalCase {
   Peers& peers_;
   Wal& wal_;
   LeaderMonitor& monitor_;
-  Disseminator disseminator_{node_};
+  Disseminator disseminator_{node_, monitor_};
   ReorderBuffer buffered_;  // Of the installed view.
   Time follows_until_;
   std::deque<PendingSeal> seals_;

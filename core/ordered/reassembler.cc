@@ -12,7 +12,6 @@
 #include "core/check.h"
 #include "core/node_set.h"
 #include "core/numbers.h"
-#include "core/ordered/disseminator.h"
 #include "core/ordered/entry_digests.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
@@ -40,10 +39,8 @@ std::optional<Message> Reassembler::HandleHeader(NodeId from,
     return std::nullopt;
   }
   // As in the reorder buffer, the next fetch covers the lowest one first.
-  if (headers_.size() == kReorderEntriesMax)
-    DropHeader(headers_.begin()->first);
-  announced_bytes_ += header.bytes;
-  Time deadline = DeadlineAfter(header.congestion_ms * kMillisecond);
+  if (headers_.size() == kReorderEntriesMax) headers_.erase(headers_.begin());
+  Time deadline = EarliestDeadline() + header.wait_ms * kMillisecond;
   if (const auto next = headers_.upper_bound(header.index);
       next != headers_.end())
     deadline = std::min(deadline, next->second.deadline);
@@ -123,24 +120,8 @@ std::optional<Message> Reassembler::Complete(Index index, Payload payload,
   Message order =
       Tell(Order{.view = header.view, .life = header.life, .index = index},
            message.instance, std::move(payload));
-  DropHeader(index);
+  headers_.erase(index);
   return order;
-}
-
-Time Reassembler::DeadlineAfter(Duration congestion) const {
-  const Duration timeout = node_.config.raft.election_timeout;
-  Duration wait =
-      std::min(congestion, Disseminator::CongestionMax(node_.config));
-  // The others do not judge the leader, and their headers overtake its whole queue of slices.
-  if (node_.configuration.IsVoter()) {
-    const uint64_t ahead =
-        announced_bytes_ + normal_case_.buffered().bytes() +
-        node_.log.entries().BytesBetween(node_.log.commit_index(),
-                                         node_.log.last_index());
-    wait = std::min({wait, TimeBehind(ahead, timeout) / 2,
-                     std::max(timeout, monitor_.LargeEntriesTimeout()) / 3});
-  }
-  return EarliestDeadline() + wait;
 }
 
 Time Reassembler::EarliestDeadline() const {
@@ -153,16 +134,7 @@ Time Reassembler::EarliestDeadline() const {
 }
 
 void Reassembler::NoteOrder(Index index) {
-  if (!headers_.empty())
-    HurryBefore(index,
-                DeadlineAfter(Disseminator::CongestionMax(node_.config)));
-}
-
-// What others have applied no longer excuses the leader there.
-void Reassembler::NoteVote() {
-  const Index committed = node_.peers.CommitIndexOf(node_.InstalledLeader());
-  if (!headers_.empty() && headers_.begin()->first <= committed)
-    HurryBefore(committed + 1, EarliestDeadline());
+  if (!headers_.empty()) HurryBefore(index, EarliestDeadline());
 }
 
 bool Reassembler::AwaitsNext() const {
@@ -202,17 +174,11 @@ void Reassembler::AskUpTo(Index index, Effects& effects) {
 
 void Reassembler::DropObsolete() {
   const Index last = Follows(view_) ? node_.log.last_index() : ~Index{0};
-  while (!headers_.empty() && headers_.begin()->first <= last)
-    DropHeader(headers_.begin()->first);
+  headers_.erase(headers_.begin(), headers_.upper_bound(last));
   while (!slices_.empty() && slices_.begin()->first <= last)
     DropSlices(slices_.begin()->first);
   if (std::exchange(view_, node_.installed_view()) != node_.installed_view())
     asked_up_to_ = 0;
-}
-
-void Reassembler::DropHeader(Index index) {
-  announced_bytes_ -=
-      ReadNumbers<Header>(headers_.extract(index).mapped().header.digest).bytes;
 }
 
 void Reassembler::DropSlices(Index index) {

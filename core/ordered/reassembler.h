@@ -4,10 +4,8 @@
 // A header comes over the leader's own link, and has the payload's digest. So a relayer can delay
 // or corrupt an entry, but not forge it. In either case this node asks the leader for the whole
 // entry.
-//
-// A relayer must not make the leader look slow. So a voter asks before any entry, be it incomplete
-// or behind an incomplete one, has waited for half of what a write is allowed (pace.h). No node
-// waits for longer than the leader's links have been congested, and a round trip.
+// It does so once any entry has waited for as long as its header says, be it incomplete or behind
+// an incomplete one.
 //
 // Invariants: the slices of each voter take at most HeldBytesMax. This node forwards at most that
 // much more than it applies, and nothing for a leader that it suspects.
@@ -28,7 +26,6 @@
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
-#include "core/ordered/normal_case.h"
 #include "core/payload.h"
 #include "core/types.h"
 
@@ -36,11 +33,9 @@ namespace distdb::ordered {
 
 class Reassembler {
  public:
-  Reassembler(const NodeState& node, const LeaderMonitor& monitor,
-              const NormalCase& normal_case)
+  Reassembler(const NodeState& node, const LeaderMonitor& monitor)
       : node_(node),
         monitor_(monitor),
-        normal_case_(normal_case),
         held_bytes_(static_cast<size_t>(node.config.nodes)) {}
 
   static size_t HeldBytesMax(const Config& config) {
@@ -58,14 +53,13 @@ class Reassembler {
                                      Effects& effects);
   // The leader has sent this entry whole. It may be waiting behind incomplete ones.
   void NoteOrder(Index index);
-  void NoteVote();
   void Tick(Effects& effects);
   // Forgets what the log has got, or what is of another view.
   void DropObsolete();
 
   void Fields(auto& archive) {
-    archive(view_, headers_, announced_bytes_, asked_up_to_, slices_,
-            InPlace{held_bytes_}, repaid_at_);
+    archive(view_, headers_, asked_up_to_, slices_, InPlace{held_bytes_},
+            repaid_at_);
   }
 
  private:
@@ -92,25 +86,20 @@ class Reassembler {
     return view == node_.installed_view() && !node_.views.is_abandoned();
   }
   void Forward(Slice slice, const Payload& bytes, Effects& effects);
-  // Until when an entry that arrives now may wait for relayers.
-  Time DeadlineAfter(Duration congestion) const;
   Time EarliestDeadline() const;
   void HurryBefore(Index index, Time deadline);
   std::optional<Message> Assemble(Index index, Effects& effects);
   std::optional<Message> Complete(Index index, Payload payload,
                                   Effects& effects);
   void AskUpTo(Index index, Effects& effects);
-  void DropHeader(Index index);
   void DropSlices(Index index);
 
   const NodeState& node_;
   const LeaderMonitor& monitor_;
-  const NormalCase& normal_case_;
   // Once the log has applied so many bytes, they have paid for all that was forwarded.
   uint64_t repaid_at_ = 0;
   View view_ = 0;  // Of all that follows.
   std::map<Index, Announced> headers_;
-  uint64_t announced_bytes_ = 0;  // The sum of their sizes.
   Index asked_up_to_ = 0;
   std::map<Index, Slices> slices_;
   std::vector<uint64_t> held_bytes_;  // By sender.

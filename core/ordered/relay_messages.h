@@ -16,8 +16,8 @@ struct Header {
   View view = 0;
   uint32_t life = 0;
   Index index = 0;
-  uint32_t bytes = 0;  // Of the payload.
-  uint32_t congestion_ms = 0;
+  uint32_t bytes = 0;    // Of the payload.
+  uint32_t wait_ms = 0;  // For relayers, beyond a round trip.
 
   template <typename List>
   constexpr void Numbers(List& list) {
@@ -25,7 +25,7 @@ struct Header {
     list("life", life);
     list("index", index);
     list("bytes", bytes);
-    list("congestion_ms", congestion_ms);
+    list("wait_ms", wait_ms);
   }
 };
 

@@ -73,7 +73,7 @@ class Link : public FdHandler {
     virtual void OnMessage(Link* link, Message message) = 0;
     // A ping and its answer took so long.
     virtual void OnRoundTrip(Link* link, Duration time) = 0;
-    // Whether payloads are on their way, to the other side and, as it says, from it.
+    // Told when it changes.
     virtual void OnTransit(Link* link, const InTransitNews& news) = 0;
     // To whom the other side has links; and what it passes on, or is to be.
     virtual void OnNeighbours(Link* link, const Neighbours& neighbours) = 0;
