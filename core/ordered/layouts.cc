@@ -89,7 +89,7 @@ void HeaderLayout(const Message&, PayloadLayout& layout) {
 }
 
 void SliceLayout(const Message&, PayloadLayout& layout) {
-  layout.Bytes("bytes", kToEnd);
+  layout.Bytes("slice", kToEnd);
 }
 
 void HeadLayout(const Message& message, PayloadLayout& layout) {

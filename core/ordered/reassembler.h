@@ -3,9 +3,7 @@
 //
 // A header comes over the leader's own link, and has the payload's digest. So a relayer can delay
 // or corrupt an entry, but not forge it. In either case this node asks the leader for the whole
-// entry.
-// It does so once any entry has waited for as long as its header says, be it incomplete or behind
-// an incomplete one.
+// entry. It waits no longer than any header says, be that of a later entry.
 //
 // Invariants: the slices of each voter take at most HeldBytesMax. This node forwards at most that
 // much more than it applies, and nothing for a leader that it suspects.
