@@ -130,7 +130,9 @@ class RestoreTest(unittest.TestCase):
                                       serializable=is_local)
                         seen.add(int(answer.get('count', 0)) if 'header' in answer else 'refused')
                     size = redis(servers, node, 'DBSIZE')
-                    seen.add('refused' if size[0] == '-' else max(int(size[1:]) - 1, 0))
+                    # A node disconnects a client that loses its rights during a request.
+                    is_refused = size == '' or size.startswith('-')
+                    seen.add('refused' if is_refused else max(int(size[1:]) - 1, 0))
                     self.assertNotIn('succeeded', call(servers, node, 'kv/txn', **steal))
 
         with ThreadPoolExecutor(1) as pool:
