@@ -37,9 +37,9 @@ size_t InTransit::Hash::operator()(const Message* message) const {
 }
 
 void InTransit::Add(const Message& message, size_t bytes) {
+  DISTDB_CHECK(message.payload.values().empty(),
+               "a slow link keeps no stored value from being deleted");
   queued_.push_back({message, bytes});
-  // Or a slow link would keep stored values from being deleted.
-  queued_.back().message.payload = message.payload.WithoutValues();
   bytes_ += bytes;
   const bool is_new = index_.insert(&queued_.back().message).second;
   DISTDB_CHECK(is_new, "a message is in transit at most once");

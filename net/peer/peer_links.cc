@@ -227,11 +227,6 @@ absl::Status Mesh::Start() {
 
 void Mesh::Send(NodeSet to, const Message& message) {
   DISTDB_CHECK(!to.Contains(options_.self), "no node sends to itself");
-  // A slow link must not keep stored values from being deleted.
-  if (!message.payload.values().empty()) {
-    return Send(to, {message.kind, message.instance, message.digest,
-                     message.payload.WithoutValues()});
-  }
   if (message.payload.size() + kMessageOverheadMax > options_.frame_bytes_max) {
     for (const NodeId node : to) ++PeerOf(node).stats.dropped_full;
     return;
