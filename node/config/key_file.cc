@@ -19,6 +19,7 @@
 #include "absl/strings/str_format.h"
 #include "net/tls/keys.h"
 #include "net/unique_fd.h"
+#include "node/log/directory.h"
 
 namespace distdb {
 namespace {
@@ -48,23 +49,13 @@ absl::Status CheckMode(const std::string& path, const UniqueFd& file) {
       path, about.st_mode & 07777, path));
 }
 
-absl::Status SyncDirectory(const std::string& path) {
-  const UniqueFd directory(
-      open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  // EINVAL: the file system has no sync of folders.
-  if (directory.is_open() && (fsync(directory.get()) == 0 || errno == EINVAL)) {
-    return absl::OkStatus();
-  }
-  return FileError(path, errno, "check the disk");
-}
-
 absl::Status WriteNewFile(const std::string& path, const std::string& text,
                           mode_t mode) {
   const std::string parent = std::filesystem::path(path).parent_path();
   const std::string folder = parent.empty() ? "." : parent;
   if (mkdir(folder.c_str(), S_IRWXU) == 0) {
     // A user may have the right to create a directory, but not to read its parent.
-    absl::Status named = SyncDirectory(folder + "/..");
+    absl::Status named = SyncFolder(folder + "/..");
     if (!named.ok() && !absl::IsPermissionDenied(named)) return named;
   } else if (errno != EEXIST) {
     return FileError(folder, errno, "cannot create this directory");
@@ -81,7 +72,7 @@ absl::Status WriteNewFile(const std::string& path, const std::string& text,
     unlink(path.c_str());  // Half of it would stand in the way of the next try.
     return FileError(path, error, "cannot write this file");
   }
-  absl::Status synced = SyncDirectory(folder);
+  absl::Status synced = SyncFolder(folder);
   if (!synced.ok()) unlink(path.c_str());
   return synced;
 }
@@ -152,7 +143,7 @@ absl::Status ReplaceFile(const std::string& path, const std::string& text,
   }
   if (!how.is_durable) return absl::OkStatus();
   const absl::Status synced =
-      SyncDirectory(std::filesystem::path(path).replace_filename("."));
+      SyncFolder(std::filesystem::path(path).replace_filename("."));
   return synced.ok() ? synced : absl::UnavailableError(synced.message());
 }
 
@@ -173,7 +164,7 @@ absl::Status ReplaceFileKeepingMode(const std::string& path,
         chown(draft.c_str(), old.st_uid, old.st_gid) == 0 || errno == EPERM;
     if (is_owned && chmod(draft.c_str(), old.st_mode & ALLPERMS) == 0 &&
         std::rename(draft.c_str(), target.c_str()) == 0)
-      return SyncDirectory(std::filesystem::path(target).parent_path());
+      return SyncFolder(std::filesystem::path(target).parent_path());
     error.assign(errno, std::generic_category());
     std::remove(draft.c_str());
   }
