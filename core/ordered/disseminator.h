@@ -12,9 +12,10 @@
 // and drains while they are not.
 //
 // A header says how long the entry may wait for relayers: no longer than the congestion, and at a
-// voter half of what that write is allowed (pace.h). So no relayer makes the leader look slow.
-// Then the receiver says MISSING, and gets the ORDER after all. Nobody is blamed. But each such
-// byte pauses the relaying for a while, so a faulty relayer forces direct sending.
+// voter half of what that write is allowed (pace.h). So a relayer cannot make a leader look slow
+// that needs only the other half. After the wait the receiver says MISSING, and gets the ORDER.
+// Nobody is blamed. But each such byte pauses the relaying for a while, so a faulty relayer forces
+// direct sending.
 
 #ifndef DISTDB_CORE_ORDERED_DISSEMINATOR_H_
 #define DISTDB_CORE_ORDERED_DISSEMINATOR_H_
