@@ -146,7 +146,8 @@ func (w *writer) record(began time.Time, status, message string) {
 		if took <= prompt {
 			count(began, w.name+"prompt")
 		}
-	case took > timeout-tick: // Whichever side noticed the deadline first.
+	// Either side may notice the deadline first. But a late refusal still says that nothing happened.
+	case took > timeout, took > timeout-tick && !strings.Contains(message, "too many requests"):
 		count(began, w.name+"timeouts")
 	default:
 		count(began, w.name+"refused")
