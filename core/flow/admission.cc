@@ -149,10 +149,10 @@ void Admission::Refuse(const WaitingWrite& write, const absl::Status& why) {
 void Admission::Shed(Lane& lane, const WaitingWrite& write, Time now) {
   if (!pause_.ok()) return Refuse(write, pause_);
   if (!write.is_urgent && write.space_cost > space_.lone_max) {
-    return Refuse(
-        write,
-        absl::UnavailableError(
-            "the disk is full: writes resume when a snapshot has freed space"));
+    return Refuse(write,
+                  absl::UnavailableError(
+                      "the disk is full, and no snapshot has freed space in "
+                      "time, so the write was not applied; retry later"));
   }
   ++refusals_;
   const Duration timeout = TimeoutOf(write);
