@@ -29,41 +29,41 @@ void AppendEntry(Kind kind, absl::string_view key, absl::string_view value,
 constexpr size_t kNumber = sizeof(uint64_t);
 constexpr size_t kLineageBytes = 3 * kNumber;
 
-bool HasRightSizes(const BackupEntry& entry) {
+bool HasRightSizes(const BackupEntry& entry, absl::string_view value) {
   if (entry.key.size() > kKeyBytesMax) return false;
   switch (entry.kind) {
     case Kind::kPut:
-      return entry.value.size() <= kValueBytesCeiling;
+      return value.size() <= kValueBytesCeiling;
     case Kind::kDelete:
-      return entry.value.empty();
+      return value.empty();
     case Kind::kExpiry:
-      return entry.value.size() == kNumber;
+      return value.size() == kNumber;
     case Kind::kPutOfHistory:
-      return entry.value.size() >= kLineageBytes &&
-             entry.value.size() <= kLineageBytes + kValueBytesCeiling;
+      return value.size() >= kLineageBytes &&
+             value.size() <= kLineageBytes + kValueBytesCeiling;
     case Kind::kLease:
-      return entry.key.empty() && entry.value.size() == 2 * kNumber;
+      return entry.key.empty() && value.size() == 2 * kNumber;
     case Kind::kRevision:
-      return entry.key.empty() && entry.value.size() == kNumber;
+      return entry.key.empty() && value.size() == kNumber;
     case Kind::kPadding:
     case Kind::kAuth:
       return entry.key.empty();
     case Kind::kExactPut:
-      return entry.value.size() >= kLineageBytes + kNumber &&
-             entry.value.size() <= kLineageBytes + kNumber + kValueBytesCeiling;
+      return value.size() >= kLineageBytes + kNumber &&
+             value.size() <= kLineageBytes + kNumber + kValueBytesCeiling;
     case Kind::kLocalUser:
-      return entry.value.empty();
+      return value.empty();
   }
   return false;
 }
 
-// Reads the numbers of the value, and leaves what is the value of a put. False: they make no
-// sense.
-bool ReadNumbers(BackupEntry& entry) {
+// Reads the numbers in `value`, and copies what is the value of a put. False: they make no sense.
+bool ReadValue(absl::string_view value, BackupEntry& entry) {
+  if (entry.kind == Kind::kPut || entry.kind == Kind::kAuth)
+    entry.value = std::string(value);
   if (entry.kind == Kind::kPut || entry.kind == Kind::kDelete) return true;
   if (AuthChange change; entry.kind == Kind::kAuth)
-    return ReadAll(entry.value, change);
-  const std::string value = std::exchange(entry.value, "");
+    return ReadAll(value, change);
   if (entry.kind == Kind::kPadding || entry.kind == Kind::kLocalUser)
     return true;
   ByteReader reader(value);
@@ -82,7 +82,7 @@ bool ReadNumbers(BackupEntry& entry) {
     entry.lineage.lease = static_cast<int64_t>(reader.ReadU64());
     if (entry.kind == Kind::kExactPut)
       entry.lineage.mod_revision = reader.ReadU64();
-    entry.value = value.substr(reader.offset());
+    entry.value = std::string(value.substr(reader.offset()));
   }
   return true;
 }
@@ -183,8 +183,9 @@ absl::StatusOr<std::vector<BackupEntry>> DecodePage(absl::string_view page,
     const uint32_t key_size = reader.ReadU32();
     const uint32_t value_size = reader.ReadU32();
     entry.key = std::string(reader.ReadBytes(key_size));
-    entry.value = std::string(reader.ReadBytes(value_size));
-    if (!reader.ok() || !HasRightSizes(entry) || !ReadNumbers(entry)) {
+    const absl::string_view value = reader.ReadBytes(value_size);
+    if (!reader.ok() || !HasRightSizes(entry, value) ||
+        !ReadValue(value, entry)) {
       return absl::DataLossError(
           absl::StrCat("the entry at byte ", at, " of the page is malformed"));
     }
