@@ -138,15 +138,24 @@ absl::StatusOr<RespValue> RespClient::Call(
 absl::StatusOr<std::vector<RespValue>> RespClient::CallAll(
     const std::vector<std::vector<std::string>>& requests, Duration timeout) {
   const Time deadline = EventLoop::ReadClock() + timeout;
+  if (absl::Status sent = Send(requests, deadline); !sent.ok()) return sent;
+  return Receive(requests.size(), deadline);
+}
+
+absl::Status RespClient::Send(
+    const std::vector<std::vector<std::string>>& requests, Time deadline) {
   std::string bytes;
   for (const std::vector<std::string>& arguments : requests) {
     AppendArrayHeader(arguments.size(), bytes);
     for (const std::string& argument : arguments) AppendBulk(argument, bytes);
   }
-  const absl::Status written = WriteAll(bytes, deadline);
-  if (!written.ok()) return written;
+  return WriteAll(bytes, deadline);
+}
+
+absl::StatusOr<std::vector<RespValue>> RespClient::Receive(size_t count,
+                                                           Time deadline) {
   std::vector<RespValue> replies;
-  while (replies.size() < requests.size()) {
+  while (replies.size() < count) {
     absl::StatusOr<RespValue> reply = ReadReply(deadline);
     if (!reply.ok()) return reply.status();
     replies.push_back(*std::move(reply));

@@ -42,6 +42,10 @@ class RespClient {
   // The same for several: sends all before it reads the first reply.
   absl::StatusOr<std::vector<RespValue>> CallAll(
       const std::vector<std::vector<std::string>>& requests, Duration timeout);
+  // The two halves of CallAll, for a caller that keeps several requests in flight.
+  absl::Status Send(const std::vector<std::vector<std::string>>& requests,
+                    Time deadline);
+  absl::StatusOr<std::vector<RespValue>> Receive(size_t count, Time deadline);
   // A longer reply may fail with DataLoss, and one of twice that length does.
   void LimitReplies(size_t bytes) { reply_bytes_max_ = bytes; }
 

@@ -20,6 +20,7 @@
 #include "core/command.h"
 #include "core/store/restore_state.h"
 #include "core/types.h"
+#include "net/event_loop.h"
 #include "net/resp/client.h"
 #include "net/socket.h"
 #include "net/tls/client_port.h"
@@ -82,11 +83,10 @@ bool HasFailed(const absl::Status& status) {
           absl::StartsWith(status.message(), "TIMEOUT"));
 }
 
-absl::StatusOr<std::vector<RespValue>> AskOnce(
-    RespClient& client, const std::vector<std::vector<std::string>>& requests,
-    Duration timeout) {
-  absl::StatusOr<std::vector<RespValue>> answers =
-      client.CallAll(requests, timeout);
+using Answers = absl::StatusOr<std::vector<RespValue>>;
+
+// The first error that is an answer becomes Aborted.
+Answers WithoutErrors(Answers answers) {
   if (!answers.ok()) return answers;
   for (const RespValue& answer : *answers) {
     if (answer.type != RespType::kError) continue;
@@ -99,6 +99,34 @@ absl::StatusOr<std::vector<RespValue>> AskOnce(
             : ""));
   }
   return answers;
+}
+
+Answers AskOnce(RespClient& client, const DatabaseClient::Requests& requests,
+                Duration timeout) {
+  return WithoutErrors(client.CallAll(requests, timeout));
+}
+
+DatabaseClient::Requests InTransaction(DatabaseClient::Requests requests,
+                                       uint64_t restore_id) {
+  DatabaseClient::Requests opening{{"MULTI"}};
+  if (restore_id != 0)
+    opening.push_back({"DISTDB.RESTORE", "CONTINUE", absl::StrCat(restore_id)});
+  requests.insert(requests.begin(), opening.begin(), opening.end());
+  requests.push_back({"EXEC"});
+  return requests;
+}
+
+// A command of a transaction may fail although EXEC succeeds.
+absl::Status StatusOfWrite(const DatabaseClient::Requests& requests,
+                           const Answers& answers) {
+  if (!answers.ok() || requests.back().front() != "EXEC")
+    return answers.status();
+  if (answers->back().elements.size() != requests.size() - 2)
+    return Unexpected(answers->back());
+  for (const RespValue& answer : answers->back().elements) {
+    if (answer.type == RespType::kError) return absl::AbortedError(answer.text);
+  }
+  return absl::OkStatus();
 }
 
 // Connects, and signs in. A node that hangs takes connections, too: where there are others,
@@ -281,14 +309,20 @@ absl::StatusOr<std::string> DatabaseClient::Retention(
   return answer->text;
 }
 
-absl::Status DatabaseClient::Restore(std::vector<std::string> words,
-                                     uint64_t restore_id) {
+DatabaseClient::Requests DatabaseClient::RestoreRequests(
+    std::vector<std::string> words, uint64_t restore_id,
+    const Expiries& expiries) {
   words.insert(words.begin(), "DISTDB.RESTORE");
-  return WriteAll({std::move(words)}, restore_id);
+  Requests requests;
+  requests.push_back(std::move(words));
+  if (restore_id == 0 && expiries.empty()) return requests;
+  for (const auto& [key, unix_ms] : expiries)
+    requests.push_back({"PEXPIREAT", key, absl::StrCat(unix_ms)});
+  return InTransaction(std::move(requests), restore_id);
 }
 
-absl::Status DatabaseClient::Write(std::vector<Mutation> mutations,
-                                   uint64_t restore_id) {
+DatabaseClient::Requests DatabaseClient::WriteRequests(
+    std::vector<Mutation> mutations, uint64_t restore_id) {
   Requests requests;
   if (mutations.front().expiry.kind == Expiry::Kind::kAt) {
     for (Mutation& put : mutations) {
@@ -304,40 +338,26 @@ absl::Status DatabaseClient::Write(std::vector<Mutation> mutations,
       if (puts) words.push_back(std::move(mutation.value));
     }
   }
-  return WriteAll(std::move(requests), restore_id);
+  if (restore_id == 0) return requests;
+  return InTransaction(std::move(requests), restore_id);
 }
 
-absl::Status DatabaseClient::RestoreKeys(std::vector<std::string> words,
-                                         const Expiries& expiries,
-                                         uint64_t restore_id) {
-  if (expiries.empty()) return Restore(std::move(words), restore_id);
-  words.insert(words.begin(), "DISTDB.RESTORE");
-  Requests requests{std::move(words)};
-  for (const auto& [key, unix_ms] : expiries)
-    requests.push_back({"PEXPIREAT", key, absl::StrCat(unix_ms)});
-  return WriteAtomically(std::move(requests), restore_id);
+absl::Status DatabaseClient::WriteAll(const Requests& requests) {
+  return StatusOfWrite(requests, CallAll(requests, Repeat::kAlways));
 }
 
-absl::Status DatabaseClient::WriteAll(Requests requests, uint64_t restore_id) {
-  return restore_id == 0 ? CallAll(requests, Repeat::kAlways).status()
-                         : WriteAtomically(std::move(requests), restore_id);
+absl::Status DatabaseClient::Send(const Requests& requests) {
+  return client_.Send(requests, EventLoop::ReadClock() + CallTimeout());
 }
 
-absl::Status DatabaseClient::WriteAtomically(Requests requests,
-                                             uint64_t restore_id) {
-  Requests opening{{"MULTI"}};
-  if (restore_id != 0)
-    opening.push_back({"DISTDB.RESTORE", "CONTINUE", absl::StrCat(restore_id)});
-  requests.insert(requests.begin(), opening.begin(), opening.end());
-  requests.push_back({"EXEC"});
-  const auto answers = CallAll(requests, Repeat::kAlways);
-  if (!answers.ok()) return answers.status();
-  if (answers->back().elements.size() != requests.size() - 2)
-    return Unexpected(answers->back());
-  for (const RespValue& answer : answers->back().elements) {
-    if (answer.type == RespType::kError) return absl::AbortedError(answer.text);
-  }
-  return absl::OkStatus();
+absl::Status DatabaseClient::Receive(const Requests& requests) {
+  return StatusOfWrite(
+      requests, WithoutErrors(client_.Receive(
+                    requests.size(), EventLoop::ReadClock() + CallTimeout())));
+}
+
+Duration DatabaseClient::CallTimeout() const {
+  return std::min(access_.call_timeout, access_.wait_max);
 }
 
 absl::Status DatabaseClient::CheckPermission(std::vector<std::string> words) {
@@ -463,8 +483,8 @@ absl::StatusOr<std::vector<RespValue>> DatabaseClient::CallAll(
     const Requests& requests, Repeat repeat) {
   const size_t others = access_.nodes.size() - 1;
   for (size_t asked = 0;; ++asked) {
-    absl::StatusOr<std::vector<RespValue>> answers = AskOnce(
-        client_, requests, std::min(access_.call_timeout, access_.wait_max));
+    absl::StatusOr<std::vector<RespValue>> answers =
+        AskOnce(client_, requests, CallTimeout());
     if (answers.ok() || !HasFailed(answers.status())) return answers;
     if (repeat == Repeat::kIfNothingWasDone && !DidNothing(answers.status())) {
       return absl::Status(

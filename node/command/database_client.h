@@ -102,15 +102,33 @@ class DatabaseClient {
 
   // DISTDB.RETENTION with these arguments.
   absl::StatusOr<std::string> Retention(std::vector<std::string> words);
-  // The writes of a restore. Each may be done twice, where a node fails. With a `restore_id` they
-  // belong to the restore that has begun with it (node/redis/commands/history_commands.h).
-  absl::Status Restore(std::vector<std::string> words, uint64_t restore_id = 0);
-  // Requires only deletes, only puts, or only puts with an Expiry::Kind::kAt.
-  absl::Status Write(std::vector<Mutation> mutations, uint64_t restore_id = 0);
-  // Restore, and in the same transaction the keys' expiry times, in Unix milliseconds.
+
+  // The commands of one write of a restore. With a `restore_id` it belongs to the restore that has
+  // begun with it (node/redis/commands/history_commands.h).
+  using Requests = std::vector<std::vector<std::string>>;
+  // DISTDB.RESTORE, and in the same transaction the keys' expiry times, in Unix milliseconds.
   using Expiries = std::vector<std::pair<std::string, int64_t>>;
-  absl::Status RestoreKeys(std::vector<std::string> words,
-                           const Expiries& expiries, uint64_t restore_id);
+  static Requests RestoreRequests(std::vector<std::string> words,
+                                  uint64_t restore_id,
+                                  const Expiries& expiries = {});
+  // Requires only deletes, only puts, or only puts with an Expiry::Kind::kAt.
+  static Requests WriteRequests(std::vector<Mutation> mutations,
+                                uint64_t restore_id);
+
+  // Each of these may be done twice, where a node fails.
+  absl::Status WriteAll(const Requests& requests);
+  absl::Status Restore(std::vector<std::string> words,
+                       uint64_t restore_id = 0) {
+    return WriteAll(RestoreRequests(std::move(words), restore_id));
+  }
+  absl::Status Write(std::vector<Mutation> mutations) {
+    return WriteAll(WriteRequests(std::move(mutations), 0));
+  }
+
+  // The two halves of WriteAll, at the current node only. Until each Send has had its Receive, in
+  // order, nothing else may be asked. After an error but Aborted, the connection is unusable.
+  absl::Status Send(const Requests& requests);
+  absl::Status Receive(const Requests& requests);
 
   // Whether the user may send such a command. Its syntax must be wrong, so it has no effect.
   absl::Status CheckPermission(std::vector<std::string> words);
@@ -150,8 +168,6 @@ class DatabaseClient {
   absl::StatusOr<std::string> StatusJson();
 
  private:
-  using Requests = std::vector<std::vector<std::string>>;
-
   // When a request may be made again at another node.
   enum class Repeat {
     kAlways,
@@ -175,8 +191,7 @@ class DatabaseClient {
   // An error that is an answer is a Status here, Aborted.
   absl::StatusOr<std::vector<RespValue>> CallAll(const Requests& requests,
                                                  Repeat repeat);
-  absl::Status WriteAll(Requests requests, uint64_t restore_id);
-  absl::Status WriteAtomically(Requests requests, uint64_t restore_id);
+  Duration CallTimeout() const;
   // Appends one page; says whether there are more keys after it.
   absl::StatusOr<bool> ListPage(const std::string& prefix,
                                 const Freshness& freshness, std::string limit,

@@ -2,12 +2,8 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
-#include <poll.h>
-#include <sys/socket.h>
 
-#include <functional>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -18,62 +14,13 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
 #include "net/socket.h"
-#include "net/unique_fd.h"
 #include "node/command/catch_up.h"
+#include "node/command/fake_node_test_util.h"
 
 namespace distdb {
 namespace {
 
 using ::testing::HasSubstr;
-
-// Answers PING as a node does, and every other request as it is told; with no bytes, it hangs up.
-class FakeNode {
- public:
-  using Answer = std::function<std::string(absl::string_view request)>;
-
-  explicit FakeNode(Answer answer)
-      : answer_(std::move(answer)), thread_([this] { Serve(); }) {}
-  explicit FakeNode(const std::string& always)
-      : FakeNode([always](absl::string_view) { return always; }) {}
-  ~FakeNode() {
-    shutdown(listener_.get(), SHUT_RDWR);
-    thread_.join();
-  }
-
-  Endpoint endpoint() const { return {"127.0.0.1", *LocalPort(listener_)}; }
-
- private:
-  static void Wait(const UniqueFd& socket) {
-    pollfd fd{.fd = socket.get(), .events = POLLIN, .revents = 0};
-    poll(&fd, 1, -1);
-  }
-
-  void Serve() {
-    while (true) {
-      Wait(listener_);
-      const UniqueFd client(accept(listener_.get(), nullptr, nullptr));
-      if (!client.is_open()) return;
-      Talk(client);
-    }
-  }
-
-  void Talk(const UniqueFd& client) {
-    char buffer[4096];
-    while (true) {
-      const ssize_t count = recv(client.get(), buffer, sizeof(buffer), 0);
-      if (count <= 0) return;
-      const absl::string_view request(buffer, static_cast<size_t>(count));
-      const std::string answer =
-          absl::StrContains(request, "PING") ? "+PONG\r\n" : answer_(request);
-      if (answer.empty()) return;
-      WriteSome(client, answer).IgnoreError();
-    }
-  }
-
-  const Answer answer_;
-  const UniqueFd listener_ = *Listen({"127.0.0.1", 0});
-  std::thread thread_;
-};
 
 DatabaseClient ConnectTo(std::vector<Endpoint> nodes) {
   return *DatabaseClient::Connect({.nodes = std::move(nodes)});

@@ -11,13 +11,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/hash/hash.h"
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/time/clock.h"
-#include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "core/command.h"
 #include "core/entry_format.h"
@@ -26,6 +25,7 @@
 #include "core/store/value_factory.h"
 #include "core/types.h"
 #include "node/backup/page.h"
+#include "node/command/restore_pipeline.h"
 #include "node/command/restore_users.h"
 #include "node/redis/commands/history_commands.h"
 
@@ -37,41 +37,9 @@ namespace {
 constexpr size_t kWriteBytes = 256 * 1024;
 constexpr size_t kWriteEntries = 4096;
 
-// A node that has too much in flight is asked again after a while, so often.
-constexpr int kTriesMax = 600;
-constexpr int kTriesWhenFull = 50;  // It may be compacting its history.
-constexpr int kTriesUntold = 20;
-constexpr timespec kTryAgainAfter{0, 100 * kMillisecond};
-
 // More writes than clients will have made since the backup.
 constexpr Revision kFarAbove = 1'000'000'000;
 constexpr size_t kLeasesAtOnce = 1'000;
-
-// Again and again while the node has too much in flight. A node gives the writes of --force only
-// the usual timeout, which one leader change can exceed.
-absl::Status Insist(const std::function<absl::Status()>& write,
-                    const ReportLine& report) {
-  const absl::Time deadline =
-      absl::Now() + absl::Milliseconds(kRestoreTimeout / kMillisecond);
-  for (int tries = 1;; ++tries) {
-    absl::Status status = write();
-    const bool may_pass =
-        absl::StartsWith(status.message(), "TRYAGAIN") ||
-        (absl::StartsWith(status.message(), "TIMEOUT") &&
-         absl::Now() < deadline) ||
-        // In a long pipeline, UNAVAILABLE stands for TRYAGAIN.
-        ((absl::StartsWith(status.message(), "OOM") ||
-          absl::StartsWith(status.message(), "UNAVAILABLE")) &&
-         tries < kTriesWhenFull);
-    if (!may_pass || tries == kTriesMax) {
-      return status;
-    }
-    if (tries == kTriesUntold) {
-      report(absl::StrCat("still retrying: ", status.message()));
-    }
-    nanosleep(&kTryAgainAfter, nullptr);
-  }
-}
 
 int64_t MillisecondsSince1970() {
   timespec now{};
@@ -92,7 +60,8 @@ class Restorer {
       : source_(*source),
         demands_(*demands),
         client_(*client),
-        report_(std::move(report)) {}
+        report_(std::move(report)),
+        pipeline_(client, report_) {}
 
   // All that comes before the first page. With `overwrites` the cluster may hold keys.
   absl::Status Begin(bool overwrites) {
@@ -110,7 +79,10 @@ class Restorer {
     return WriteInBatches(std::move(page));
   }
 
-  // All that comes after the last page.
+  // Waits for the writes of the pages so far.
+  absl::Status Flush() { return pipeline_.Flush(); }
+
+  // All that comes after the last page, and after Flush.
   absl::Status Finish(const UserRequests& users) {
     absl::Status status = WriteLeasedKeys();
     for (const std::string& request : users.first) {
@@ -177,7 +149,7 @@ class Restorer {
   // Puts or deletes kRestoreMarkerKey.
   absl::Status Mark(Kind kind) {
     const absl::Status status =
-        WriteTogether({{.kind = kind, .key = kRestoreMarkerKey}});
+        WriteAndFlush({{.kind = kind, .key = kRestoreMarkerKey}});
     return absl::StartsWith(status.message(), "NOPERM") ? absl::OkStatus()
                                                         : status;
   }
@@ -290,6 +262,13 @@ class Restorer {
     }
   };
 
+  absl::Status WriteAndFlush(std::vector<BackupEntry> entries) {
+    absl::Status status = WriteInBatches(std::move(entries));
+    status.Update(Flush());
+    return status;
+  }
+
+  // The last batches may still be in flight afterwards.
   absl::Status WriteInBatches(std::vector<BackupEntry> page) {
     // What does not expire goes out first, and together: the rest takes a command each.
     std::stable_partition(page.begin(), page.end(), std::not_fn(Expires));
@@ -302,9 +281,8 @@ class Restorer {
           (together.empty() || (together.front().kind == entry.kind &&
                                 Expires(together.front()) == Expires(entry)));
       if (!fits && !together.empty()) {
-        absl::Status status = WriteTogether(together);
+        absl::Status status = WriteTogether(std::exchange(together, {}));
         if (!status.ok()) return status;
-        together.clear();
         bytes = 0;
       }
       bytes += size;
@@ -312,7 +290,8 @@ class Restorer {
         return loaded;
       together.push_back(std::move(entry));
     }
-    return together.empty() ? absl::OkStatus() : WriteTogether(together);
+    return together.empty() ? absl::OkStatus()
+                            : WriteTogether(std::move(together));
   }
 
   static bool Expires(const BackupEntry& entry) {
@@ -320,7 +299,7 @@ class Restorer {
   }
 
   absl::Status Restore(const std::vector<std::string>& words, uint64_t id) {
-    return Insist([&] { return client_.Restore(words, id); }, report_);
+    return pipeline_.WriteAlone(DatabaseClient::RestoreRequests(words, id));
   }
 
   absl::Status WriteLeases(absl::Span<const LeaseWithKeys> leases) {
@@ -332,7 +311,7 @@ class Restorer {
       keys.insert(keys.end(), lease.keys.begin(), lease.keys.end());
     }
     absl::Status status = Restore(words, id_);
-    if (status.ok()) status = WriteInBatches(std::move(keys));
+    if (status.ok()) status = WriteAndFlush(std::move(keys));
     if (!absl::EndsWith(status.message(), etcd::NoSuchLease().why))
       return status;
     if (leases.size() > 1) {
@@ -348,7 +327,7 @@ class Restorer {
     std::vector<BackupEntry> deletes;
     for (const BackupEntry& each : leases[0].keys)
       deletes.push_back({.kind = Kind::kDelete, .key = each.key});
-    return WriteInBatches(std::move(deletes));
+    return WriteAndFlush(std::move(deletes));
   }
 
   // Leaves what is to be written as it is to be written, and sets leased keys aside.
@@ -392,34 +371,47 @@ class Restorer {
   }
 
   // Entries of one kind, as the node's commands take them.
-  absl::Status WriteTogether(const std::vector<BackupEntry>& entries) {
-    if (entries.front().HasLineage()) {
-      const bool is_exact = entries.front().kind == Kind::kExactPut;
-      std::vector<std::string> words{is_exact ? "IMPORT" : "KEYS"};
-      DatabaseClient::Expiries expiries;
-      for (const BackupEntry& each : entries) {
-        words.insert(words.end(),
-                     {each.key, each.value, absl::StrCat(LeaseOf(each)),
-                      absl::StrCat(each.lineage.create_revision),
-                      absl::StrCat(each.lineage.version)});
-        if (is_exact) words.push_back(absl::StrCat(each.lineage.mod_revision));
-        if (Expires(each)) expiries.emplace_back(each.key, each.expires_at_ms);
-      }
-      return Insist([&] { return client_.RestoreKeys(words, expiries, id_); },
-                    report_);
+  absl::Status WriteTogether(std::vector<BackupEntry> entries) {
+    RestorePipeline::Batch batch;
+    batch.keys.reserve(entries.size());
+    for (const BackupEntry& each : entries)
+      batch.keys.insert(absl::HashOf(each.key));
+    batch.requests = entries.front().HasLineage()
+                         ? KeysWithLineage(std::move(entries))
+                         : PlainWrites(std::move(entries));
+    return pipeline_.Add(std::move(batch));
+  }
+
+  DatabaseClient::Requests KeysWithLineage(
+      std::vector<BackupEntry> entries) const {
+    const bool is_exact = entries.front().kind == Kind::kExactPut;
+    std::vector<std::string> words{is_exact ? "IMPORT" : "KEYS"};
+    DatabaseClient::Expiries expiries;
+    for (BackupEntry& each : entries) {
+      if (Expires(each)) expiries.emplace_back(each.key, each.expires_at_ms);
+      words.push_back(std::move(each.key));
+      words.push_back(std::move(each.value));
+      words.push_back(absl::StrCat(LeaseOf(each)));
+      words.push_back(absl::StrCat(each.lineage.create_revision));
+      words.push_back(absl::StrCat(each.lineage.version));
+      if (is_exact) words.push_back(absl::StrCat(each.lineage.mod_revision));
     }
+    return DatabaseClient::RestoreRequests(std::move(words), id_, expiries);
+  }
+
+  DatabaseClient::Requests PlainWrites(std::vector<BackupEntry> entries) const {
     std::vector<Mutation> mutations;
-    for (const BackupEntry& each : entries) {
+    for (BackupEntry& each : entries) {
       Mutation& mutation = mutations.emplace_back();
       mutation.kind =
           each.kind == Kind::kPut ? MutationKind::kPut : MutationKind::kDelete;
-      mutation.key = each.key;
-      mutation.value = each.value;
+      mutation.key = std::move(each.key);
+      mutation.value = std::move(each.value);
       if (Expires(each)) {
         mutation.expiry = {Expiry::Kind::kAt, each.expires_at_ms};
       }
     }
-    return Insist([&] { return client_.Write(mutations, id_); }, report_);
+    return DatabaseClient::WriteRequests(std::move(mutations), id_);
   }
 
   // A lease that ended while the backup was made has taken the key with it, as a later page
@@ -433,6 +425,7 @@ class Restorer {
   const Demands& demands_;
   DatabaseClient& client_;
   const ReportLine report_;
+  RestorePipeline pipeline_;
   uint64_t id_ = 0;  // Of the RestoreState. 0: clients are not kept out.
   bool keeps_history_ = false;
   std::map<std::string, BackupEntry> leased_;  // By key, until Finish.
@@ -544,10 +537,7 @@ absl::StatusOr<uint64_t> WriteBackup(BackupSource& backup,
   for (uint64_t tenths = 0; status.ok();) {
     absl::StatusOr<std::optional<std::vector<BackupEntry>>> page =
         backup.Next();
-    if (page.ok() && !page->has_value()) {
-      status = restorer.Finish(users);
-      break;
-    }
+    if (page.ok() && !page->has_value()) break;
     status = page.ok() ? restorer.Write(**std::move(page)) : page.status();
     if (status.ok() && backup.TenthsRead() > tenths) {
       tenths = backup.TenthsRead();
@@ -555,6 +545,8 @@ absl::StatusOr<uint64_t> WriteBackup(BackupSource& backup,
           absl::StrCat(tenths * 10, "%, ", backup.EntriesRead(), " entries"));
     }
   }
+  status.Update(restorer.Flush());
+  if (status.ok()) status = restorer.Finish(users);
   if (status.ok()) return backup.EntriesRead();
   const absl::string_view why = status.message();
   if (absl::IsFailedPrecondition(status) || absl::StartsWith(why, "NOPERM") ||

@@ -1,4 +1,4 @@
-// Writes what a backup holds to a cluster, in its order.
+// Writes what a backup holds to a cluster. The writes of each key keep their order.
 
 #ifndef DISTDB_NODE_COMMAND_RESTORE_H_
 #define DISTDB_NODE_COMMAND_RESTORE_H_
