@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import time
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from launcher import PATIENCE as PATIENCE, Nodes
@@ -89,21 +89,26 @@ class Etcd(Servers):
 
 
 class Distdb(Servers):
-    """`liar`: the program of the last node, which lies to the others."""
+    """`liar`: the program of the last node, which lies to the others.
+
+    The `endpoints` come after the `nodes`. `init` has further flags for that command.
+    """
 
     def __init__(self, program: str, nodes: int = 1, name: str = 'distdb', mode: str = 'raft',
-                 liar: str | None = None) -> None:
-        super().__init__(program, name, nodes)
+                 liar: str | None = None, endpoints: int = 0, init: Sequence[str] = ()) -> None:
+        super().__init__(program, name, nodes + endpoints)
         self.mode = mode
+        self.endpoints = endpoints
+        self.init_flags = [*init, *([f'--endpoints={endpoints}'] if endpoints else [])]
         self.may_lose_disks = mode == 'ordered'
         self.liar = liar
         if liar:
             self.programs[nodes - 1] = liar
-        self.base = self.reserved.take_blocks(nodes)
+        self.base = self.reserved.take_blocks(nodes + endpoints)
 
     def prepare(self) -> None:
-        self.operate('init', f'--nodes={len(self.ports)}', f'--mode={self.mode}',
-                     f'--base_port={self.base}', '--http_base_port=0')
+        self.operate('init', f'--nodes={len(self.ports) - self.endpoints}', f'--mode={self.mode}',
+                     f'--base_port={self.base}', '--http_base_port=0', *self.init_flags)
         for node, port in enumerate(self.ports):
             config = self.config(node)
             config.write_text(config.read_text().replace('127.0.0.1:0"', f'127.0.0.1:{port}"'))
