@@ -17,7 +17,6 @@ import argparse
 import json
 import os
 import re
-import shutil
 import signal
 import statistics
 import subprocess
@@ -27,10 +26,10 @@ import urllib.request
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'clients'))
+from etcd_build import build  # noqa: E402
 from etcd_servers import Distdb, Etcd, Servers  # noqa: E402
 from ratio_chart import ratio_chart  # noqa: E402
 
-ETCD_VERSION = 'v3.7.5'
 # What the table calls it, its unit, the phase and the figure.
 ROWS = (
     ('create', 's', 'create', 'seconds'),
@@ -81,19 +80,6 @@ class CappedDistdb(Distdb):
         super().set_up()
         urllib.request.urlopen(self.urls[0] + '/v3/kv/put', b'{"key": "AA=="}').close()
         self.operate('retention', '--max_size=1024GiB')
-
-
-def build(cache: Path) -> None:
-    if not shutil.which('go'):
-        raise SystemExit('building the load generator and etcd needs Go: apt-get install golang')
-    cache.mkdir(parents=True, exist_ok=True)
-    shutil.copyfile(Path(__file__).resolve().with_name('scale.go'), cache / 'main.go')
-    server = 'go.etcd.io/etcd/server/v3'
-    (cache / 'go.mod').write_text(f'module scale\ngo 1.27\nrequire {server} {ETCD_VERSION}\n')
-    print(f'building in {cache} ...', file=sys.stderr)
-    for name, package in ('load', '.'), ('etcd', server):
-        if subprocess.run(['go', 'build', '-mod=mod', '-o', name, package], cwd=cache).returncode:
-            raise SystemExit(f'{name} failed to build; it needs Go 1.27')
 
 
 def longest_iteration(servers: Servers) -> dict[str, float]:
@@ -200,7 +186,7 @@ def main() -> None:
     names = args.only.split(',')
     if not set(names) <= {'etcd', 'raft', 'ordered'} or (args.chart and 'etcd' not in names):
         parser.error('--only must be a subset of etcd,raft,ordered, and include etcd for --chart')
-    build(args.cache)
+    build(args.cache, ('scale.go',))
     Servers.parent = args.disk
     CappedDistdb.cgroup = args.cgroup
     distdb = CappedDistdb if args.cgroup else Distdb
