@@ -149,6 +149,18 @@ TEST_F(OrderedBatchTest, AQuotaCountsTheResultingSizeWhoeverWrites) {
   EXPECT_EQ(store_.BytesUsedBy("a"), Usage::CostOf("a/l", half.size()));
 }
 
+TEST_F(OrderedBatchTest, ATransactionIsChargedOnceForEachKeyAtItsLargestSize) {
+  const std::string all(kQuota - Usage::CostOf("a/k", 0), 'x');
+  const Operation small{OperationKind::kSet, "a/k", "x"};
+  const Operation full{OperationKind::kSet, "a/k", all};
+  const Operation beyond{OperationKind::kSet, "a/k", all + "x"};
+  // The key is new in the first round, and exists in the second.
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_TRUE(Do(kA, {small, beyond, small}).exceeds_quota);
+    EXPECT_FALSE(Do(kA, {small, full, full, small}).exceeds_quota);
+  }
+}
+
 TEST_F(OrderedBatchTest, ATransactionBeyondTheQuotaFailsWhole) {
   const etcd::Operation large{etcd::Put{"a/2", std::string(kQuota, 'x')}};
   EXPECT_FALSE(Succeeds(kA, etcd::Txn{.success = {{etcd::Put{"a/1"}}, large}}));

@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/txn_writer.h"
@@ -102,12 +102,6 @@ class Growth {
   bool Fits(const WriteRules& rules) {
     by_grant_[rules.own->first] +=
         static_cast<int64_t>(leases_ * Usage::kLeaseBytes);
-    for (const auto& [key, size] : sizes_) {
-      if (const std::string* const payer = store_.usage().PayerOf(key)) {
-        by_grant_[*payer] += static_cast<int64_t>(Usage::CostOf(key, size) -
-                                                  CostNow(key, store_));
-      }
-    }
     return absl::c_all_of(by_grant_, [&](const auto& each) {
       return each.second <= 0 ||
              HasRoom(each.first, static_cast<uint64_t>(each.second), rules,
@@ -124,12 +118,23 @@ class Growth {
   }
 
   void Reach(absl::string_view key, size_t size) {
-    sizes_.insert_or_assign(std::string(key), std::max(size, SizeOf(key)));
+    const auto [known, is_new] = sizes_.try_emplace(key, 0);
+    size_t& reached = known->second;
+    const EntryPtr entry = is_new ? store_.entries().Peek(key) : nullptr;
+    if (entry != nullptr) reached = entry->value.size();
+    const uint64_t charged =
+        is_new && entry == nullptr ? 0 : Usage::CostOf(key, reached);
+    reached = std::max(reached, size);
+    const uint64_t added = Usage::CostOf(key, reached) - charged;
+    if (added == 0) return;
+    if (const std::string* const payer = store_.usage().PayerOf(key))
+      by_grant_[*payer] += static_cast<int64_t>(added);
   }
 
   const Store& store_;
   const bool is_exact_;
-  std::map<std::string, size_t, std::less<>> sizes_;  // Of values, by key.
+  // Of values, by key. `by_grant_` has been charged for these.
+  absl::flat_hash_map<std::string, size_t> sizes_;  // not iterated
   uint64_t leases_ = 0;
   std::map<std::string, int64_t> by_grant_;
 };
