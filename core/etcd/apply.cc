@@ -28,6 +28,9 @@ constexpr int64_t kMsMax = int64_t{1} << 50;
 constexpr Revision kRevisionMax = Revision{1} << 62;
 constexpr int kLevelsMax = 100;  // Of transactions in transactions.
 
+// Of a branch's operations, since their count may be false.
+constexpr uint32_t kReservedMax = 128;
+
 // Added to each TTL while a restore runs, since no client can renew a lease then.
 constexpr int64_t kPausedSeconds = 1'000'000'000;
 
@@ -401,16 +404,18 @@ std::string Write(const T& value) {
 // As `reader(is)`, but with a bound on the levels: each one takes room on the stack.
 template <typename Variant>
 void ReadLevels(FieldReader& reader, Variant& is, int levels) {
+  static const size_t txn_index = Variant(Txn()).index();
   uint8_t index = 0;
   FieldReader ahead = reader;
   ahead(index);
-  Txn& txn = is.template emplace<Txn>();
-  if (index != is.index()) return reader(is);
+  if (index != txn_index) return reader(is);
   if (levels == 0) return reader.Fail();
+  Txn& txn = is.template emplace<Txn>();
   reader(index, txn.compares);
   for (std::vector<Operation>* const branch : {&txn.success, &txn.failure}) {
     uint32_t count = 0;
     reader(count);
+    branch->reserve(std::min(count, kReservedMax));
     for (; count > 0 && reader.ok(); --count) {
       ReadLevels(reader, branch->emplace_back().is, levels - 1);
     }

@@ -87,6 +87,7 @@ Sliced<TxnAnswer> TxnWriter::DoBranch(const Txn& txn) {
   answer.succeeded = branches_->succeeded[next_txn_++];
   const std::vector<Operation>& branch =
       answer.succeeded ? txn.success : txn.failure;
+  answer.responses.reserve(branch.size());
   for (const Operation& operation : branch) {
     co_await slicer_.Pause();
     OperationAnswer done;
