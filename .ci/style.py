@@ -27,7 +27,7 @@ WHOLE_NODE = 'node/sim/'
 # The wings of a folder, from the ground up: none includes from one that stands behind it here.
 WINGS = {
     'core': ('store', 'etcd', 'apply', 'replica', 'read', 'membership', 'epoch'),
-    'node': ('api', 'config', 'log', 'tell', 'backup', 'etcd', 'redis', 'members', 'status',
+    'node': ('api', 'log', 'config', 'tell', 'backup', 'etcd', 'redis', 'members', 'status',
              'run', 'salvage', 'command', 'demo', 'sim'),
     'sim': ('choice', 'mutants', 'observe', 'plan', 'adversary', 'checkers', 'schedules', 'world',
             'host', 'external', 'run', 'narration', 'trace', 'viewer', 'scenario', 'explore', 'shrink',
