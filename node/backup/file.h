@@ -74,9 +74,7 @@ class BackupReader final : public BackupSource {
   uint64_t file_bytes() const { return file_bytes_; }
 
   // BackupSource. The values of leased keys stay in the file, since a restore writes them last.
-  absl::StatusOr<std::optional<std::vector<BackupEntry>>> Next() override {
-    return Next(nullptr);
-  }
+  absl::StatusOr<std::optional<std::vector<BackupEntry>>> Next() override;
   absl::Status Load(BackupEntry& entry) const override;
   absl::Status Rewind() override;
   uint64_t EntriesRead() const override { return totals_.entries; }
@@ -84,9 +82,8 @@ class BackupReader final : public BackupSource {
     return totals_.bytes * 10 / file_bytes_;
   }
 
-  // Also adds the page's bytes to `pages`.
-  absl::StatusOr<std::optional<std::vector<BackupEntry>>> Next(
-      PagesDigest* pages);
+  // From now on, Next adds each page to `pages`, unless that is null.
+  void set_pages_digest(PagesDigest* pages) { pages_ = pages; }
   // Of what was read.
   const BackupTotals& totals() const { return totals_; }
 
@@ -102,6 +99,7 @@ class BackupReader final : public BackupSource {
   UniqueFd fd_;
   const uint64_t file_bytes_;
   Sha256 digest_;
+  PagesDigest* pages_ = nullptr;
   BackupHeader header_;
   BackupTotals totals_;
 };

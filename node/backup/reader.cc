@@ -72,8 +72,7 @@ absl::Status BackupReader::ReadHeader() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::optional<std::vector<BackupEntry>>> BackupReader::Next(
-    PagesDigest* pages) {
+absl::StatusOr<std::optional<std::vector<BackupEntry>>> BackupReader::Next() {
   const uint64_t at = totals_.bytes;
   const absl::StatusOr<std::string> size_bytes =
       Read(sizeof(uint32_t), "a frame or the trailer");
@@ -108,7 +107,7 @@ absl::StatusOr<std::optional<std::vector<BackupEntry>>> BackupReader::Next(
     entry.in_file = {totals_.bytes - size + ends[i] - bytes, bytes, bytes,
                      Crc32c(value)};
   }
-  if (pages != nullptr) pages->Add(page);
+  if (pages_ != nullptr) pages_->Add(page);
   ++totals_.frames;
   totals_.entries += entries->size();
   return std::optional<std::vector<BackupEntry>>(*std::move(entries));

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstring>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,6 +22,7 @@
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "core/store/restore_state.h"
+#include "node/backup/attestation.h"
 #include "node/backup/etcd_reader.h"
 #include "node/backup/file.h"
 #include "node/backup/file_io.h"
@@ -64,6 +66,7 @@ struct VerifiedBackup {
   std::string contents;  // "40 entries"
   std::string origin;
   bool is_of_etcd = false;
+  std::optional<std::string> pages_digest;  // If it is signed.
 };
 
 std::string DescribeOrigin(const BackupHeader& header) {
@@ -98,8 +101,11 @@ absl::StatusOr<std::unique_ptr<OutputFile>> KeepInput() {
 }
 
 absl::StatusOr<VerifiedBackup> OpenAndVerify(const std::string& path,
-                                             const std::string& name) {
+                                             const std::string& name,
+                                             bool is_signed) {
   VerifiedBackup backup;
+  PagesDigest pages;
+  BackupReader* signed_reader = nullptr;
   if (IsEtcdSnapshot(path)) {
     auto reader = EtcdSnapshotReader::Open(path, name, ReportToStderr);
     if (!reader.ok()) return reader.status();
@@ -111,11 +117,19 @@ absl::StatusOr<VerifiedBackup> OpenAndVerify(const std::string& path,
     auto reader = BackupReader::Open(path, name);
     if (!reader.ok()) return reader.status();
     backup.origin = DescribeOrigin((*reader)->header());
+    if (is_signed) {
+      signed_reader = reader->get();
+      signed_reader->set_pages_digest(&pages);
+    }
     backup.source = *std::move(reader);
   }
   absl::StatusOr<Demands> demands = ReadDemands(*backup.source);
   if (!demands.ok()) return demands.status();
   backup.demands = *std::move(demands);
+  if (signed_reader != nullptr) {
+    signed_reader->set_pages_digest(nullptr);
+    backup.pages_digest = pages.Finish();
+  }
   if (backup.contents.empty())
     backup.contents = absl::StrCat(backup.source->EntriesRead(), " entries");
   if (absl::Status status = backup.source->Rewind(); !status.ok())
@@ -317,14 +331,15 @@ int RunRestore(const std::vector<std::string>& arguments) {
                                ? absl::StrCat("/proc/self/fd/", (*input)->fd())
                                : ResolvePath(arguments[0]);
   const std::string name = is_piped ? "standard input" : path;
-  absl::StatusOr<VerifiedBackup> backup = OpenAndVerify(path, name);
-  if (!backup.ok()) return Fail(kExitBadUsage, backup.status());
-  const absl::StatusOr<bool> is_signed =
-      is_piped ? absl::StatusOr<bool>(false) : HasMatchingSignature(path);
-  if (!is_signed.ok()) return Fail(kExitBadUsage, is_signed.status());
+  const bool is_signed = !is_piped && HasSignature(path);
+  absl::StatusOr<VerifiedBackup> backup = OpenAndVerify(path, name, is_signed);
+  absl::Status verified = backup.status();
+  if (verified.ok() && is_signed)
+    verified = MatchSignature(path, backup->pages_digest);
+  if (!verified.ok()) return Fail(kExitBadUsage, verified);
   ReportToStderr(absl::StrCat(name, ": ", backup->contents, " of ",
                               backup->origin, ", no corruption found"));
-  if (*is_signed) {
+  if (is_signed) {
     ReportToStderr(
         "it matches the signature beside it, whose signer was not checked; "
         "`distdb verify` does that");

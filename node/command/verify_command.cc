@@ -63,12 +63,10 @@ absl::StatusOr<std::string> ReadSignatureLine(const std::string& path) {
   return bytes.ok() ? DecodeText(path, *bytes) : bytes;
 }
 
-// Reads `backup` to its end.
-absl::StatusOr<std::string> DigestOfPages(BackupReader& backup) {
-  for (PagesDigest pages;;) {
-    const auto page = backup.Next(&pages);
-    if (!page.ok()) return page.status();
-    if (!page->has_value()) return pages.Finish();
+absl::Status ReadToEnd(BackupReader& backup) {
+  while (true) {
+    const auto page = backup.Next();
+    if (!page.ok() || !page->has_value()) return page.status();
   }
 }
 
@@ -181,9 +179,11 @@ int VerifyBackup(const std::string& path) {
             signature_path, " was not signed by node ", id,
             " of this cluster; if it has been replaced since, see --earlier"));
   }
-  const absl::StatusOr<std::string> pages = DigestOfPages(**reader);
-  if (!pages.ok()) return Fail(kExitFailed, pages.status());
-  if (*pages != said->pages)
+  PagesDigest pages;
+  (*reader)->set_pages_digest(&pages);
+  if (const absl::Status read = ReadToEnd(**reader); !read.ok())
+    return Fail(kExitFailed, read);
+  if (pages.Finish() != said->pages)
     return Fail(kExitFailed,
                 absl::StrCat(path, " is not the backup that node ", id,
                              " has signed; do not restore it"));
@@ -199,20 +199,18 @@ int VerifyBackup(const std::string& path) {
 
 }  // namespace
 
-absl::StatusOr<bool> HasMatchingSignature(const std::string& path) {
+bool HasSignature(const std::string& path) {
+  return access(SignaturePath(path).c_str(), F_OK) == 0;
+}
+
+absl::Status MatchSignature(const std::string& path,
+                            const std::optional<std::string>& pages) {
   const std::string signature_path = SignaturePath(path);
-  if (access(signature_path.c_str(), F_OK) != 0) return false;
   const absl::StatusOr<std::string> line = ReadSignatureLine(signature_path);
   if (!line.ok()) return line.status();
   const std::optional<BackupAttestation> said =
       BackupAttestation::ReadUnverified(*line);
-  if (said.has_value() && !IsEtcdSnapshot(path)) {
-    const auto reader = BackupReader::Open(path);
-    if (!reader.ok()) return reader.status();
-    const absl::StatusOr<std::string> pages = DigestOfPages(**reader);
-    if (!pages.ok()) return pages.status();
-    if (*pages == said->pages) return true;
-  }
+  if (said.has_value() && said->pages == pages) return absl::OkStatus();
   return absl::DataLossError(
       absl::StrCat(path, " does not match the signature in ", signature_path,
                    ", so one of them has been replaced; use another backup, or "

@@ -4,16 +4,20 @@
 #ifndef DISTDB_NODE_COMMAND_VERIFY_COMMAND_H_
 #define DISTDB_NODE_COMMAND_VERIFY_COMMAND_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
+#include "absl/status/status.h"
 
 namespace distdb {
 
-// Whether a signature lies beside the backup at `path`. Fails if that is not the signature of this
-// backup. It does not check who has made the signature, which takes a trusted key.
-absl::StatusOr<bool> HasMatchingSignature(const std::string& path);
+// Whether a signature lies beside this backup.
+bool HasSignature(const std::string& path);
+// DataLoss unless that signature names this PagesDigest. An etcd snapshot has none. The signer is
+// not checked.
+absl::Status MatchSignature(const std::string& path,
+                            const std::optional<std::string>& pages);
 
 int RunVerify(const std::vector<std::string>& arguments);
 
