@@ -8,12 +8,14 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/pace.h"
 #include "core/ordered/reassembler.h"
 #include "core/ordered/test_util.h"
+#include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
 
 namespace distdb::ordered {
@@ -261,6 +263,46 @@ TEST_F(DisseminatorTest, AMemberGetsAnEntryAgainOnlyOnce) {
     cluster_.Inject(3, kLeader, Tell(Missing{1, last}, cluster_.Id(3, 1)));
   cluster_.Settle();
   EXPECT_EQ(sent_[kLeader] / kBytes, 1u);
+}
+
+// After one fetch, an observer fetches whatever the votes name without waiting for the leader.
+TEST(RelayedObserverTest, ItFetchesNothingWhoseSlicesAreInTransit) {
+  constexpr int kObserver = 4;
+  testing::ChangingCluster group(Mode::kOrdered, 4);
+  testing::Cluster& cluster = group.cluster();
+  group.Observe(0, kObserver);
+  cluster.Run();
+  group.Start(kObserver);
+  cluster.Run();
+  const int leader = static_cast<int>(EngineAt(cluster, 0).view() % 4);
+  for (const int step : {1, 2}) {
+    cluster.Step(leader, Transit{.peer = NodeId((leader + step) % 4),
+                                 .to_peer = true,
+                                 .is_backed_up = true});
+  }
+  cluster.DropWhere([&](const InFlight& sent) {
+    return sent.from == leader && sent.to == kObserver;
+  });
+  cluster.Put(leader, "withheld", "v");
+  cluster.Run(2 * kSecond);
+  ASSERT_EQ(cluster.Get(kObserver, "withheld"), "v");
+
+  std::vector<InFlight> slices;
+  cluster.DropWhere([&](const InFlight& sent) {
+    if (sent.to != kObserver) return false;
+    EXPECT_NE(sent.message.kind, MessageKind::kOrder);
+    if (sent.message.kind == MessageKind::kSlice) slices.push_back(sent);
+    return sent.message.kind == MessageKind::kSlice;
+  });
+  for (const int delay_ms : {1, 50, 200}) {
+    const std::string value(50'000 + delay_ms, 'v');
+    cluster.Put(leader, "k", value);
+    cluster.Run(delay_ms * kMillisecond);
+    for (const InFlight& sent : std::exchange(slices, {}))
+      cluster.Step(kObserver, Receive{NodeId(sent.from), sent.message});
+    cluster.Settle();
+    EXPECT_TRUE(cluster.Get(kObserver, "k") == value) << delay_ms;
+  }
 }
 
 // Node 2 withholds its votes, suspects the leader, and plays this trick on each slice.

@@ -135,7 +135,7 @@ void Engine::HandleTick(Time now, Effects& effects) {
   }
   read_fallback_.Tick(effects);
   if (now >= CatchUpAt()) CatchUp(effects);
-  fetcher_.Tick(effects);
+  fetcher_.Tick(reassembler_.AwaitsNext(), effects);
   if (now >= retransmit_at_) {
     checkpoints_.Retransmit(effects);
     Retransmit(node_.others(), effects);

@@ -292,8 +292,9 @@ NodeId LogFetcher::SourceAmong(NodeSet voters) const {
   return best;
 }
 
-void LogFetcher::Tick(Effects& effects) {
-  if (std::exchange(is_due_, false) && !is_active_) FetchMissing(effects);
+void LogFetcher::Tick(bool is_relayed, Effects& effects) {
+  if (std::exchange(is_due_, false) && !is_active_ && !is_relayed)
+    FetchMissing(effects);
 }
 
 void LogFetcher::FetchMissing(Effects& effects) {

@@ -112,7 +112,8 @@ class LogFetcher {
            normal_case_.buffered().size() == 0 && !node_.views.is_abandoned();
   }
   Time NextDeadline() const { return is_due_ ? node_.now : kNever; }
-  void Tick(Effects& effects);
+  // `is_relayed`: the slices of the next entry are in transit.
+  void Tick(bool is_relayed, Effects& effects);
   // Asks the voters to name their committed logs at equal indexes, if they are ahead.
   void AskForCommittedHeads(Effects& effects) const;
   // Asks the nodes that vote in later views for their progress certificates.
