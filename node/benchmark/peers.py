@@ -16,7 +16,8 @@ an empty directory, measured, and stopped. A round takes three minutes; Ctrl-C p
 far. Read README.md before comparing the figures.
 
 --round_trip_ms puts a proxy with that delay between the nodes of distdb and of etcd. Its CPU time
-is not counted.
+is not counted. With --distant_clients, clients of the etcd API are as far from their node, unless
+that is an endpoint, which runs on the application's machine.
 
 --measure selects another workload than writes:
   reads     linearizable in etcd and in modes raft and ordered; otherwise served locally.
@@ -284,6 +285,7 @@ class OfEtcd:
         if not shutil.which('h2load'):
             raise Missing('h2load: apt-get install nghttp2-client')
         self.tool = build(*ETCD_BENCHMARK, Path(args.cache) / 'etcd-benchmark')
+        self.has_distant_clients = args.distant_clients
 
     def is_up(self):
         words = [self.tool, 'put', f'--endpoints=http://127.0.0.1:{self.ports[0]}', '--total=1']
@@ -322,6 +324,8 @@ class ByEtcd(OfEtcd, Distdb):
         Distdb.start(self, servers, self.endpoints)
         self.dir = servers.folder
         self.ports = [self.http_base + node for node in range(len(self.ports))][-self.endpoints:]
+        if self.has_distant_clients and not self.endpoints:
+            self.ports = servers.delayed(self.ports)
         wait_until(self.is_up, 'distdb is up')
 
 
@@ -377,6 +381,8 @@ class Etcd(OfEtcd):
                 '--initial-advertise-peer-urls', peer[i],
                 '--initial-cluster', ','.join(f'n{j}={peer[j]}' for j in range(3)),
                 '--log-level', 'error'])
+        if self.has_distant_clients:
+            self.ports = servers.delayed(self.ports)
         wait_until(self.is_up, 'etcd is up')
 
 
@@ -495,6 +501,7 @@ def main():
     parser.add_argument('--reads', dest='measure', action='store_const', const='reads')
     parser.add_argument('--syscalls', action='store_true', help='count system calls, with perf')
     parser.add_argument('--round_trip_ms', type=float, default=0, help='delay between the nodes')
+    parser.add_argument('--distant_clients', action='store_true', help='delay the clients too')
     parser.add_argument('--distdb', default='node/distdb', help='path of the distdb binary')
     parser.add_argument('--cache', default=os.path.expanduser('~/.cache/distdb-peers'))
     args = parser.parse_args()
