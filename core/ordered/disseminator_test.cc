@@ -242,6 +242,31 @@ TEST_F(DisseminatorTest, WhatOthersHaveAppliedEarnsARelayerNoTime) {
   EXPECT_EQ(cluster_.Get(0, "short"), "v");
 }
 
+// The same, but only node 0 gets the vote. So the leader takes the long write for uncommitted, and
+// lets node 3 wait for it.
+TEST_F(DisseminatorTest, WhatOneVoterHasAppliedEarlyFramesNoLeader) {
+  BackUp({0, 2});
+  bool votes = true;
+  cluster_.DropWhere([&](const InFlight& sent) {
+    ++counts_[{sent.from, sent.message.kind}];
+    return sent.from == 2 && (!votes || sent.to != 0);
+  });
+  for (const int origin : {kLeader, 0}) {
+    for (int round = 0; round < 6; ++round) {
+      const std::string value(3 * kBytes, ++letter_);
+      votes = true;
+      cluster_.Put(origin, "long", value);
+      cluster_.Run(kMillisecond);
+      ASSERT_TRUE(cluster_.Get(0, "long") == value);
+      votes = false;
+      cluster_.Put(0, "short", absl::StrCat(round));
+      cluster_.Run(kSecond);
+      ASSERT_EQ(cluster_.Get(0, "short"), absl::StrCat(round));
+      ASSERT_EQ(Count(0, MessageKind::kGiveUp), 0) << origin << ", " << round;
+    }
+  }
+}
+
 TEST_F(DisseminatorTest, AFloodOfSlicesUsesOnlyItsSendersBudget) {
   const size_t budget = Reassembler::HeldBytesMax(cluster_.config(0));
   for (Index index = 100; index < 100 + 2 * budget / kBytes; ++index)

@@ -46,7 +46,7 @@ void Pace::NoteSent(Time now, const InstanceId& id, uint32_t life) {
   if (origin.seq != Seq(0)) return;
   origin.life = life;
   origin.seq = id.seq;
-  origin.sent_at = now;
+  origin.sent_at = std::max(origin.sent_at, now);
   origin.bytes = bytes_;
 }
 
@@ -54,6 +54,17 @@ void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
                        Duration patience, bool earns_time) {
   if (earns_time) bytes_ += entry.payload.size();
   NoteSize(now, earns_time ? entry.payload.size() : 0, patience);
+  // A relayer can help this node alone to commit an entry, and then leave the next write to a voter
+  // that it has starved. So time that bytes have earned, and that no write has used, postpones the
+  // next write's clock. Each byte still counts only once.
+  const Time latest = now + std::max(EntryTime(), patience / 4 * 3);
+  if (earns_time) {
+    const Duration earned = TimeBehind(entry.payload.size(), patience);
+    for (Origin& each : origins_) {
+      if (each.seq == Seq(0))
+        each.sent_at = std::min(std::max(each.sent_at, now) + earned, latest);
+    }
+  }
   Origin& origin = origins_[entry.instance.origin.value()];
   if (entry.life > origin.life) origin.seq = Seq(0);  // It will never come.
   if (origin.seq == Seq(0) || entry.life != origin.life ||
@@ -63,8 +74,9 @@ void Pace::NoteApplied(Time now, const sequence::Entry& entry, Duration usual,
   origin.seq = Seq(0);
   const Duration allowed = std::max(LeastAllowance(patience), 4 * usual)
                            << doubled_;
-  const Duration took =
-      now - origin.sent_at - TimeBehind(bytes_ - origin.bytes, patience);
+  const Time due = origin.sent_at + TimeBehind(bytes_ - origin.bytes, patience);
+  const Duration took = now - due;
+  origin.sent_at = std::min(due, latest);
   // Two hiccups depose nobody.
   const Duration more = std::clamp(took - allowed, -allowed, patience / 2);
   origin.debt = std::clamp<Duration>(origin.debt + more, 0, 2 * patience);

@@ -4,7 +4,7 @@
 // node times the writes that it hands to the leader, one of each origin at a time. A write is
 // allowed a 25th of the patience, or four round trips and syncs if that is more. The round trips
 // are those to the other nodes, and the syncs are the node's own: the leader can fake neither.
-// Large entries get more time.
+// Large entries give more time, and a write may use what the entries before it have left unused.
 //
 // What a write takes beyond that is a debt of the leader, and quicker writes pay it off. The leader
 // is slow once its debt to one origin is more than the patience. So it cannot hide slow writes
