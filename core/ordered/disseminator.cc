@@ -19,8 +19,9 @@ constexpr size_t kSliceBytesMax = 16'000;
 // Below these sizes, a further slice or a header saves too little.
 constexpr size_t kSliceBytesMin = 2048;
 constexpr size_t kEchoedBytesMax = 256;
-// Congestion grows so many times as fast as it drains.
-constexpr Duration kGrowth = 2;
+// Congestion grows so many times as fast as it drains. Relaying empties the links, and must not end
+// for that while they could not carry a copy for each member.
+constexpr Duration kGrowth = 8;
 // In election timeouts. The credit forgives the few slices that are late by chance.
 constexpr Duration kCongestionMax = 2;
 constexpr Duration kPauseCredit = 4;

@@ -43,13 +43,14 @@ class DisseminatorTest : public ::testing::Test {
   }
   virtual bool Drops(const InFlight& /*sent*/) { return false; }
 
-  void BackUp(std::initializer_list<int> peers, bool is_backed_up = true) {
+  void BackUp(std::initializer_list<int> peers, bool is_backed_up = true,
+              Duration time = 2 * kSecond) {
     for (const int peer : peers) {
       cluster_.Step(kLeader, Transit{.peer = NodeId(peer),
                                      .to_peer = is_backed_up,
                                      .is_backed_up = is_backed_up});
     }
-    cluster_.Run(2 * kSecond);
+    cluster_.Run(time);
   }
   // Returns how many times the leader has sent the value.
   size_t Write(int origin) {
@@ -104,6 +105,20 @@ TEST_F(DisseminatorTest, EachByteLeavesTheLeaderOnceWhileItIsCongested) {
   }
   BackUp({2}, false);
   EXPECT_EQ(Write(kLeader), 3u);
+}
+
+// Direct sending would fill such links, and its delay would shrink the origins' windows.
+TEST_F(DisseminatorTest, RelayingGoesOnWhileItFillsAPartOfTheLinks) {
+  for (const int busy_ms : {50, 30, 20, 15}) {
+    BackUp({0, 2});
+    for (int period = 0; period < 100; ++period) {
+      for (const bool is_busy : {true, false}) {
+        BackUp({0, 2}, is_busy,
+               (is_busy ? busy_ms : 100 - busy_ms) * kMillisecond);
+      }
+    }
+    EXPECT_EQ(Write(kLeader), 1u) << busy_ms;
+  }
 }
 
 TEST_F(DisseminatorTest, SlicesThatDoNotMatchTheHeaderAreReplaced) {
