@@ -25,6 +25,8 @@
 
 namespace distdb {
 
+class WriteSink;
+
 // The number of a row in modes.h, which may have more than are named here.
 enum class Mode : uint8_t {
   kBroadcast = 1,  // Naive fan-out, best effort: the baseline.
@@ -132,6 +134,8 @@ struct Config {
   uint32_t joins_from = 0;
   // Not owned; outlives the replica. Null: stored values are kept in memory.
   ValueLog* value_log = nullptr;
+  // Not owned; outlives the replica. Null unless the node keeps an audit log.
+  WriteSink* write_sink = nullptr;
   // In modes bracha and broadcast, after a membership change (epoch/README.md): every stream begins
   // after this instance, and the store of the last epoch counts as written up to it.
   Seq start;

@@ -115,6 +115,8 @@ class Replicator : public Streams {
   virtual bool IsMakingRoom() const { return false; }
   // The store has an MVCC history, and a snapshot of it would take at most so much.
   virtual void NoteStateBytes(size_t /*bytes*/) {}
+  // The Delivery::position of the last complete snapshot; 0 if there is none, or no log.
+  virtual uint64_t LastSnapshotPosition() const { return 0; }
   // Whether a snapshot under way waits for the next entries of the store. Only
   // one chunk is on its way to disk at a time.
   virtual bool WantsEntries() const { return false; }

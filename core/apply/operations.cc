@@ -368,6 +368,8 @@ class Transactor {
     if (refusal.has_value()) {
       answer.is = *refusal;
     } else {
+      if (store_.trace() != nullptr && account.has_value())
+        store_.trace()->NoteUser(account->name);
       answer = co_await etcd::Apply(request, version_, store_, keys_, rules_,
                                     slicer_);
     }
@@ -386,6 +388,34 @@ class Transactor {
   std::string stored_;   // What ReadStoredValue has read last.
   size_t answered_ = 0;  // Bytes of values.
 };
+
+void TraceOperation(OperationKind kind, WriteTrace& trace) {
+  switch (kind) {
+    case OperationKind::kSet:
+      return trace.NoteOperation("put");
+    case OperationKind::kDelete:
+      return trace.NoteOperation("delete");
+    case OperationKind::kAppend:
+      return trace.NoteOperation("append");
+    case OperationKind::kSetRange:
+      return trace.NoteOperation("set_range");
+    case OperationKind::kIncrement:
+    case OperationKind::kIncrementFloat:
+      return trace.NoteOperation("increment");
+    case OperationKind::kExpire:
+    case OperationKind::kPersist:
+      return trace.NoteOperation("set_ttl");
+    case OperationKind::kRename:
+      return trace.NoteOperation("rename");
+    case OperationKind::kFlush:
+      return trace.NoteOperation("flush");
+    case OperationKind::kGet:
+    case OperationKind::kLook:
+    case OperationKind::kSkipIfThere:
+    case OperationKind::kEtcd:  // Its request names itself.
+      return;
+  }
+}
 
 bool Holds(const GuardView& guard, const Store& store) {
   const EntryPtr entry = store.Find(guard.key);
@@ -477,6 +507,8 @@ Sliced<Outcome> Transact(const TransactionView& transaction,
       continue;
     }
     co_await slicer.Pause();
+    if (store.trace() != nullptr)
+      TraceOperation(operation.kind, *store.trace());
     co_await transactor.ReadStoredValue(operation);
     Result result = co_await transactor.Do(operation);
     outcome.results.push_back(std::move(result));

@@ -54,9 +54,15 @@ Sliced<> ApplyTick(const ExpiryTick& tick, int64_t clock,
     const int votes = store.leases()->Vote(lease, renewal, version.origin);
     if (votes == 0 || votes < tick.quorum) continue;
     store.BeginWrite();
+    if (store.trace() != nullptr) store.trace()->NoteExpiry();
     applied.changed_leases.push_back(lease);
     co_await etcd::RemoveLease(lease, version, store, slicer);
   }
+}
+
+void TraceUser(const Account* account, Store& store) {
+  if (store.trace() != nullptr && account != nullptr)
+    store.trace()->NoteUser(account->name);
 }
 
 std::optional<Applied::Refusal> RefusalOfMutation(const BatchView& batch,
@@ -134,6 +140,7 @@ Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
         outcome = co_await Transact(*transaction, version, value_bytes_max,
                                     store, keys, format, rules, slicer);
       }
+      if (outcome.executed) TraceUser(batch.AccountOf(*transaction), store);
       applied.transactions.push_back(std::move(outcome));
       ++version.index;
     }
@@ -148,6 +155,8 @@ Sliced<Applied> ApplyInOrder(const InstanceId& instance, uint64_t position,
     }
     const auto& [kind, key, value, expires_at] = mutations[i];
     store.BeginWrite();
+    if (store.trace() != nullptr) store.trace()->NoteOperation(NameOf(kind));
+    TraceUser(batch.AccountOfMutation(i), store);
     applied.existed.push_back(
         kind == MutationKind::kPut
             ? rules.Put(store, key, version, value, value.data(), expires_at)

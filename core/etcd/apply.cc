@@ -144,6 +144,7 @@ class Applier {
                     leases.next_end() <= store_.time();
          ++i) {
       store_.BeginWrite();
+      if (store_.trace() != nullptr) store_.trace()->NoteExpiry();
       co_await End(leases.NextToEnd());
     }
     co_return Answer::Done();
@@ -394,6 +395,40 @@ class Applier {
   TxnWriter& writer_;
 };
 
+// Names a request that was not refused. The store and RemoveLease trace what they change.
+struct Tracer {
+  void operator()(const Txn&) { trace.NoteOperation("txn"); }
+  void operator()(const Put&) { trace.NoteOperation("put"); }
+  void operator()(const DeleteRange&) { trace.NoteOperation("delete"); }
+  void operator()(const Restricted& request) { std::visit(*this, request.is); }
+  void operator()(const LeaseRevoke&) { trace.NoteOperation("lease_revoke"); }
+  void operator()(const LeaseGrant& grant) {
+    trace.NoteLease(grant.id);
+    Note("lease_grant");
+  }
+  void operator()(const Compact&) { Note("compact"); }
+  void operator()(const Trim&) { Note("compact"); }
+  void operator()(const Retain& request) {
+    if (!request.is_default) Note("retention");
+  }
+  void operator()(const ChangeAuth&) { Note("auth"); }
+  void operator()(const Restore&) { Note("restore"); }
+  void operator()(const Import&) { Note("restore"); }
+  void operator()(const RestoreStep&) { Note("restore"); }
+  void operator()(const LeaseKeepAlive&) {}
+  void operator()(const EndLeases&) {}
+  void operator()(const ExtendLeases&) {}
+  void operator()(const Begin&) {}
+  void operator()(const BeginAtOne&) {}
+
+  void Note(absl::string_view operation) {
+    trace.NoteOperation(operation);
+    trace.NoteEffect();
+  }
+
+  WriteTrace& trace;
+};
+
 template <typename T>
 std::string Write(const T& value) {
   std::string bytes;
@@ -570,6 +605,10 @@ size_t BytesAdded(const Request& request) {
 Sliced<> RemoveLease(int64_t id, const Version& version, Store& store,
                      Slicer& slicer) {
   const std::set<std::string>& keys = store.leases()->Find(id)->keys;
+  if (store.trace() != nullptr) {
+    store.trace()->NoteLease(id);
+    store.trace()->NoteEffect();
+  }
   std::string key;
   for (auto next = keys.begin(); next != keys.end();
        next = keys.upper_bound(key)) {
@@ -600,6 +639,12 @@ Sliced<Answer> Apply(const Request& request, const Version& version,
   Applier applier(version, rules, &store, &slicer, &writer);
   Answer answer;
   answer.is = co_await applier.Run(request);
+  // A change of users that is refused may have taken effect in part.
+  const bool has_effect = !std::holds_alternative<Refusal>(answer.is) ||
+                          (std::holds_alternative<ChangeAuth>(request) &&
+                           std::get<ChangeAuth>(request).changes.size() > 1);
+  if (store.trace() != nullptr && has_effect)
+    std::visit(Tracer{*store.trace()}, request);
   writer.Complete(answer);
   if (store.history() != nullptr) answer.revision = store.history()->now();
   co_return std::move(answer);

@@ -150,10 +150,16 @@ Sliced<DeleteAnswer> TxnWriter::Do(const DeleteRange& range) {
     answer.previous = std::move(previous.kvs);
     answer.is_deferred = previous.is_deferred;
   }
+  WriteTrace* const trace = range.keys.IsOne() ? nullptr : store_.trace();
+  if (trace != nullptr) trace->BeginRange();
   for (bool is_done = false; !is_done;) {
     co_await slicer_.Pause();
     is_done = DeleteSlice(range.keys, version_, store_, slicer_.budget(),
                           answer.deleted);
+  }
+  if (trace != nullptr) {
+    trace->EndRange({range.keys.key, range.keys.IsOpen() ? "" : range.keys.end,
+                     static_cast<uint64_t>(answer.deleted)});
   }
   co_return std::move(answer);
 }

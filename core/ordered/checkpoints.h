@@ -77,6 +77,7 @@ class Checkpoints {
   // Whether the log has grown so much that it cannot wait for a common entry.
   bool IsOverdue() const { return writer_.IsOverdue() && CanStart(); }
   bool empty() const { return store_.all().empty(); }
+  Index latest_index() const { return empty() ? 0 : store_.all().back().index; }
   Index stable_index() const { return store_.stable(); }
   Index replicated_index() const { return compactor_.replicated_index(); }
 
@@ -164,7 +165,6 @@ class Checkpoints {
   bool OwesCommonCheckpoint() const {
     return forced_index_ > std::max(store_.stable(), replicated_index());
   }
-  Index latest_index() const { return empty() ? 0 : store_.all().back().index; }
   bool IsLatestUnstable() const { return store_.stable() < latest_index(); }
   // A few entries that a member never reports can keep any number of later records on disk.
   bool PinsTooMuch() const;

@@ -114,6 +114,9 @@ class Engine final : public Replicator {
     return node_.wal.snapshots().is_under_way();
   }
   bool WantsEntries() const override { return checkpoints_.WantsEntries(); }
+  uint64_t LastSnapshotPosition() const override {
+    return checkpoints_.latest_index();
+  }
   SnapshotPoint SnapshotOf() const override { return checkpoints_.Point(); }
   void NotePassed(absl::string_view key) override {
     checkpoints_.NotePassed(key);

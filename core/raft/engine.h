@@ -93,6 +93,9 @@ class Engine final : public Replicator {
     return node_.wal.snapshots().is_under_way();
   }
   bool WantsEntries() const override { return snapshotter_.WantsEntries(); }
+  uint64_t LastSnapshotPosition() const override {
+    return snapshotter_.latest().index;
+  }
   SnapshotPoint SnapshotOf() const override { return snapshotter_.Point(); }
   void AppendEntries(Payload entries, bool last, Effects& effects) override {
     node_.wal.snapshots().AppendEntries(std::move(entries), last, effects);

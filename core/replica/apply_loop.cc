@@ -1,15 +1,18 @@
 #include "core/replica/apply_loop.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "core/check.h"
 #include "core/entry_format.h"
+#include "core/grants.h"
 #include "core/replica/protocol.h"
 #include "core/store/entries_codec.h"
 #include "core/store/value_factory.h"
+#include "core/store/write_trace.h"
 
 namespace distdb {
 namespace {
@@ -28,9 +31,41 @@ bool Flushes(const Delivery& delivery) {
   return batch.ok() && HasOperation(*batch, OperationKind::kFlush);
 }
 
+TracedEntry Traced(const Delivery& delivery, const BatchView& batch,
+                   std::vector<TracedWrite> writes) {
+  const NodeId origin = delivery.instance.origin;
+  const Members* const members = delivery.configuration.get();
+  const Grants::value_type* const grant =
+      members != nullptr && members->grants.has_value()
+          ? GrantOf(*members->grants, origin)
+          : nullptr;
+  return {origin, delivery.position, batch.timestamp,
+          grant == nullptr ? "" : grant->first, std::move(writes)};
+}
+
+// The store traces its writes while this lives. A snapshot may end an entry halfway.
+class Tracing {
+ public:
+  explicit Tracing(Store* store) : store_(*store) { store_.set_trace(&trace_); }
+  ~Tracing() { store_.set_trace(nullptr); }
+  Tracing(const Tracing&) = delete;
+  Tracing& operator=(const Tracing&) = delete;
+
+  std::vector<TracedWrite> Finish() {
+    store_.EndTracedWrite();
+    return trace_.TakeWrites();
+  }
+
+ private:
+  Store& store_;
+  WriteTrace trace_;
+};
+
 }  // namespace
 
 void ApplyLoop::Replay(std::vector<Delivery> delivered) {
+  if (WriteSink* const sink = uses_.config.write_sink)
+    sink->OnSnapshot(uses_.replicator.LastSnapshotPosition());
   delivered_ = std::move(delivered);
   is_replaying_ = true;
   BeginSlice(Time());
@@ -156,7 +191,11 @@ Sliced<> ApplyLoop::Run() {
 
 Sliced<> ApplyLoop::RunInOrder() {
   DISTDB_CHECK(decided_.empty(), "a log delivers each entry once, in order");
-  if (restored_.has_value()) co_await Install(restored_->entries);
+  if (restored_.has_value()) {
+    if (WriteSink* const sink = uses_.config.write_sink)
+      sink->OnSnapshot(restored_->position);
+    co_await Install(restored_->entries);
+  }
   if (!delivered_.empty() && !is_replaying_) KeepForSnapshot();
   for (const Delivery& delivery : delivered_) {
     if (delivery.is_applied && !is_replaying_) continue;
@@ -232,9 +271,15 @@ Sliced<Applied> ApplyLoop::Apply(const Delivery& delivery,
                              payload);
   const ValueFactory* const values =
       format >= kEntryFormat4 ? &factory : nullptr;
+  WriteSink* const sink = config.write_sink;
+  std::optional<Tracing> tracing;
+  if (sink != nullptr && delivery.position > sink->TracedUpTo())
+    tracing.emplace(&uses_.store);
   Applied applied = co_await ApplyInOrder(
       delivery.instance, delivery.position, *batch, config.value_bytes_max,
       uses_.store, keys, format, delivery.configuration.get(), values, slicer_);
+  if (tracing.has_value())
+    sink->OnApplied(Traced(delivery, *batch, tracing->Finish()));
   co_return std::move(applied);
 }
 
@@ -243,6 +288,15 @@ Applied ApplyLoop::ApplyUnordered(const Delivery& delivery) {
   const absl::StatusOr<BatchView> decoded = Decode(payload.bytes());
   if (!decoded.ok()) return {};
   const BatchView& batch = *decoded;
+  if (uses_.config.write_sink != nullptr && !is_replaying_) {
+    std::vector<TracedWrite> writes;
+    writes.reserve(batch.mutations.size());
+    for (const MutationView& each : batch.mutations)
+      writes.push_back(
+          {.operation = NameOf(each.kind), .keys = {std::string(each.key)}});
+    uses_.config.write_sink->OnApplied(
+        Traced(delivery, batch, std::move(writes)));
+  }
   const InstanceId& instance = delivery.instance;
   Store& store = uses_.store;
   const transfer::Doubts& doubts = uses_.recovery.transfer().doubts();

@@ -84,6 +84,10 @@ struct MutationView {
   int64_t expires_at = kNoExpiry;
 };
 
+constexpr absl::string_view NameOf(MutationKind kind) {
+  return kind == MutationKind::kPut ? "put" : "delete";
+}
+
 inline constexpr uint32_t kTickLeasesMax = 1'000;
 
 struct ExpiryTick {

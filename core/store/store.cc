@@ -264,12 +264,14 @@ bool Store::Put(absl::string_view key, const Version& version,
   }
   Set(key, place, held, next);
   if (!was_there) NoteArrival(key);
+  if (trace_ != nullptr) trace_->NoteKey(key);
   return was_there;
 }
 
 bool Store::Remove(absl::string_view key, const Version& version) {
   const EntryPtr entry = entries_.Find(key);
   if (entry == nullptr) return false;
+  if (trace_ != nullptr) trace_->NoteKey(key);
   past_.BeforeChange(key, *entry, version);
   const bool was_there = IsLive(*entry);
   live_keys_ -= static_cast<size_t>(!entry->deleted);
@@ -294,6 +296,7 @@ void Store::BeforeChange(absl::string_view key, const EntryMap::Place& place,
 Entry Store::Touched(absl::string_view key, const EntryMap::Place& place,
                      const Entry& held, const Version& version) {
   BeforeChange(key, place, held, version);
+  if (trace_ != nullptr) trace_->NoteKey(key);
   Entry entry = held;
   // Its revision would be told by its version.
   if (annals_.has_value()) entry.lineage = LineageOf(entry);
@@ -332,6 +335,19 @@ const AuthTable& Store::auth() const {
   return annals_.has_value() ? annals_->auth : none;
 }
 
+void Store::BeginWrite() {
+  EndTracedWrite();
+  if (!annals_.has_value()) return;
+  annals_->history.BeginWrite();
+  annals_->history.FreeLongValues(past_.IsNeeded() ? past_.end_of_changes()
+                                                   : 0);
+}
+
+void Store::EndTracedWrite() {
+  if (trace_ != nullptr)
+    trace_->EndWrite(annals_.has_value() ? annals_->history.now() : 0);
+}
+
 void Store::BeginBatch(const Version& version) {
   if (!annals_.has_value() || !past_.KeepsRevisions(version)) return;
   std::string head;
@@ -352,6 +368,10 @@ void Store::RestoreRevisions(Revision now, Revision compacted) {
 
 void Store::RestoreMark(KeyHistory::Mark mark) {
   GetAnnals().history.RestoreMark(mark);
+}
+
+void Store::RestoreRetention(const HistoryRetention& retention) {
+  GetAnnals().history.SetRetention(retention);
 }
 
 void Store::RestoreLease(int64_t id, int64_t ttl, int64_t ends_at) {
@@ -398,6 +418,7 @@ void Store::Clear(const Version& version) {
   size_t unlimited = SIZE_MAX;
   PrepareClear(version, unlimited);
   cleared_at_ = version.timestamp;
+  if (trace_ != nullptr) trace_->EndRange({.count = live_keys_});
   if (!entries_.empty()) {
     const std::shared_ptr<Store> remnant = WarnReaders(/*extra_bytes=*/0);
     if (annals_.has_value()) annals_->history.Clear();
@@ -493,6 +514,7 @@ std::vector<std::string> Store::RemoveExpired(const Version& version) {
 
 std::vector<std::string> Store::TakeExpired(const Version& version) {
   std::vector<std::string> expired;
+  if (trace_ != nullptr) trace_->NoteExpiry();
   for (int i = 0;
        i < Lowered(Knob::kExpiredKeys, kExpiredMax) && next_expiry() <= time_;
        ++i) {

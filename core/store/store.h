@@ -50,6 +50,7 @@
 #include "core/store/restore_state.h"
 #include "core/store/usage.h"
 #include "core/store/voter_clocks.h"
+#include "core/store/write_trace.h"
 #include "core/types.h"
 
 namespace distdb {
@@ -214,6 +215,11 @@ class Store {
     if (arrivals_ != nullptr) arrivals_->Note(key);
   }
 
+  // Not owned, and null unless an entry is being traced. BeginWrite ends its current write.
+  void set_trace(WriteTrace* trace) { trace_ = trace; }
+  WriteTrace* trace() const { return trace_; }
+  void EndTracedWrite();
+
   const RestoreState& restore_state() const { return restore_state_; }
   bool is_restoring() const { return restore_state_.is_running; }
   // `version` is that of the write. A snapshot passes none.
@@ -245,12 +251,7 @@ class Store {
   // Requires a history, or a snapshot that brings one.
   AuthTable& MutableAuth() { return GetAnnals().auth; }
   // What changes from now on is another write.
-  void BeginWrite() {
-    if (!annals_.has_value()) return;
-    annals_->history.BeginWrite();
-    annals_->history.FreeLongValues(past_.IsNeeded() ? past_.end_of_changes()
-                                                     : 0);
-  }
+  void BeginWrite();
   // Before the first write of a batch with this version.
   void BeginBatch(const Version& version);
 
@@ -259,9 +260,7 @@ class Store {
                      const std::optional<KeyVersionView>& before);
   void RestoreRevisions(Revision now, Revision compacted);
   void RestoreMark(KeyHistory::Mark mark);
-  void RestoreRetention(const HistoryRetention& retention) {
-    GetAnnals().history.SetRetention(retention);
-  }
+  void RestoreRetention(const HistoryRetention& retention);
   void RestoreLease(int64_t id, int64_t ttl, int64_t ends_at);
   void RestoreLeaseVotes(int64_t id, uint64_t renewal, NodeSet votes,
                          const std::string& owner);
@@ -386,6 +385,7 @@ class Store {
   // Of the entries that expire: when, and their keys.
   Expiries expiries_;
   Arrivals* arrivals_ = nullptr;
+  WriteTrace* trace_ = nullptr;
   std::optional<Annals> annals_;
   VoterClocks voter_clocks_;
   RestoreState restore_state_;
