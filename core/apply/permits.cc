@@ -133,12 +133,16 @@ absl::Status WriteReview::Verdict() const {
   if (own_ == nullptr || own_->second.CoversAll())
     return absl::PermissionDeniedError(
         "no member is permitted to propose this request");
+  return OutsideGrant(*own_);
+}
+
+absl::Status OutsideGrant(const Grants::value_type& grant) {
   const auto quote = [](std::string* out, const std::string& prefix) {
     absl::StrAppend(out, "\"", absl::Utf8SafeCHexEscape(prefix), "\"");
   };
   return absl::PermissionDeniedError(absl::StrCat(
-      "this node's grant, ", own_->first, ", covers only keys that begin with ",
-      absl::StrJoin(own_->second.prefixes, " or ", quote),
+      "this node's grant, ", grant.first, ", covers only keys that begin with ",
+      absl::StrJoin(grant.second.prefixes, " or ", quote),
       "; see `distdb grant`"));
 }
 

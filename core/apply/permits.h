@@ -68,6 +68,8 @@ class WriteReview {
 
 // What a member without a grant answers to reads and writes.
 absl::Status HoldsNoGrant();
+// What the holder of this grant answers to a request for other keys.
+absl::Status OutsideGrant(const Grants::value_type& grant);
 
 }  // namespace distdb
 

@@ -22,6 +22,7 @@ class LiveStatus final : public ReplicaStatus {
     std::function<const Replica*()> replica;
     // Whether this is a new endpoint, whose clients should retry until its grant is committed.
     std::function<bool()> awaits_first_grant = [] { return false; };
+    std::function<const ReadScope*()> scope = [] { return nullptr; };
   };
 
   explicit LiveStatus(Sources sources) : sources_(std::move(sources)) {}
@@ -31,6 +32,7 @@ class LiveStatus final : public ReplicaStatus {
     return IsLoading() || replica()->ServesData() ||
            sources_.awaits_first_grant();
   }
+  const ReadScope* Scope() const override { return sources_.scope(); }
   bool HasData() const override {
     return !IsLoading() && HasItsData(*replica());
   }

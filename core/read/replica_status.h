@@ -11,6 +11,7 @@
 #include <set>
 
 #include "absl/status/status.h"
+#include "core/read/read_scope.h"
 #include "core/store/auth_table.h"
 #include "core/store/history.h"
 #include "core/store/store.h"
@@ -37,6 +38,8 @@ class ReplicaStatus {
   virtual bool IsLoading() const = 0;
   // False at a member without a grant (core/grants.h).
   virtual bool ServesData() const = 0;
+  // Null: its clients may read all keys. Valid until the replica's next step.
+  virtual const ReadScope* Scope() const { return nullptr; }
   // See core/store/restore_state.h.
   bool IsRestoring() const { return store().is_restoring(); }
   // False while the node waits for a state transfer after losing its disk.

@@ -402,6 +402,9 @@ void MvccCalls::Handle(const Context& context, TimeToLive call) {
                 !etcd::MayAccessKeysOf(context.user.get(), kRightToRead,
                                        {call.lease}, *view))
               return host_.Fail(context.stream, PermissionDenied());
+            if (const absl::Status scope = CheckScope(call, host_.status());
+                !scope.ok())
+              return host_.Fail(context.stream, scope);
             LeaseStatus status{.id = call.lease};
             if (const Lease* lease = view->leases()->Find(call.lease)) {
               status.ttl = host_.status().TimeLeftOf(call.lease) / kMsPerSecond;

@@ -84,6 +84,18 @@ bool Permits(const User* user, const Request& request,
   return user == nullptr || std::visit(Rules(user, status), request);
 }
 
+absl::Status CheckScope(const Request& request, const ReplicaStatus& status) {
+  const ReadScope* const scope = status.Scope();
+  const bool reads_no_keys =
+      std::holds_alternative<etcd::Compact>(request) ||
+      std::holds_alternative<etcd::ChangeAuth>(request) ||
+      std::holds_alternative<ReadAuth>(request);
+  if (scope == nullptr || reads_no_keys ||
+      Permits(&scope->reader(), request, status))
+    return absl::OkStatus();
+  return scope->refusal();
+}
+
 absl::Status Authorize(const etcd::Account& account, const Request& request,
                        const ReplicaStatus& status) {
   if (!NeedsCredentials(request)) return absl::OkStatus();

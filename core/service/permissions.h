@@ -19,6 +19,9 @@ namespace distdb::service {
 bool Permits(const User* user, const Request& request,
              const ReplicaStatus& status);
 
+// OK unless the request reads keys outside ReplicaStatus::Scope.
+absl::Status CheckScope(const Request& request, const ReplicaStatus& status);
+
 // Whether the account may make the request now.
 absl::Status Authorize(const etcd::Account& account, const Request& request,
                        const ReplicaStatus& status);

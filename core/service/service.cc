@@ -70,9 +70,12 @@ absl::Status Service::Admit(const Request& request) const {
   if (host_.status().IsRestoring() &&
       (checks_health || std::holds_alternative<CreateWatch>(request)))
     return RestoreInProgress();
-  if (host_.status().ServesData()) return valid;
-  return checks_health && host_.HasLeader() ? PermissionDenied()
-                                            : HoldsNoGrant();
+  if (!host_.status().ServesData()) {
+    return checks_health && host_.HasLeader() ? PermissionDenied()
+                                              : HoldsNoGrant();
+  }
+  // Dispatch refuses a health check with the error that etcd's clients expect.
+  return checks_health ? valid : CheckScope(request, host_.status());
 }
 
 absl::Status Service::CheckSupport(const Request& request) const {
@@ -182,8 +185,9 @@ void Service::Refuse(StreamId stream, const Request& request,
 
 void Service::Dispatch(const Context& context, Request&& request) {
   const StreamId stream = context.stream;
-  if (!host_.status().HasLog() && ChecksHealth(request) &&
-      !std::get<Read>(request).serializable) {
+  if (ChecksHealth(request) &&
+      (host_.status().HasLog() ? !CheckScope(request, host_.status()).ok()
+                               : !std::get<Read>(request).serializable)) {
     // The read must be refused, but only a node that serves reads and writes may look healthy.
     return reads_.ReadAfter(
         Get{.keys_only = true}, context, [this, stream](const StoreView&) {
