@@ -4,6 +4,31 @@
 
 namespace distdb {
 
+FaultKind FaultKindOf(uint32_t number) {
+  for (const FaultKind kind : kAllFaultKinds) {
+    if (static_cast<uint32_t>(kind) == number) return kind;
+  }
+  return FaultKind::kMalformedMessage;
+}
+
+absl::string_view DescribeFaultKind(FaultKind kind) {
+  switch (kind) {
+    case FaultKind::kConflictingSend:
+      return "sent conflicting writes for the same position";
+    case FaultKind::kConflictingEcho:
+    case FaultKind::kConflictingReady:
+      return "voted for two conflicting writes";
+    case FaultKind::kForgedSend:
+      return "sent a write in the name of another node";
+    case FaultKind::kForgedWrite:
+      return "forged a write, without a valid signature or a grant for it";
+    case FaultKind::kMalformedPayload:
+    case FaultKind::kMalformedMessage:
+      break;
+  }
+  return "sent a malformed message";
+}
+
 absl::string_view FaultKindName(FaultKind kind) {
   switch (kind) {
     case FaultKind::kConflictingSend:
@@ -18,6 +43,8 @@ absl::string_view FaultKindName(FaultKind kind) {
       return "malformed payload";
     case FaultKind::kMalformedMessage:
       return "malformed message";
+    case FaultKind::kForgedWrite:
+      return "forged write";
   }
   return "?";
 }

@@ -10,6 +10,7 @@
 #define DISTDB_CORE_FAULT_H_
 
 #include <cstdint>
+#include <string>
 
 #include "absl/strings/string_view.h"
 #include "core/digest.h"
@@ -30,12 +31,15 @@ enum class FaultKind : uint8_t {
   kMalformedPayload = 5,
   // An origin that is no member, a seq of 0, or an unknown kind of message.
   kMalformedMessage = 6,
+  // In mode ordered, an entry that its origin has not signed, or that no grant permits.
+  kForgedWrite = 7,
 };
 
 inline constexpr FaultKind kAllFaultKinds[] = {
     FaultKind::kConflictingSend,  FaultKind::kConflictingEcho,
     FaultKind::kConflictingReady, FaultKind::kForgedSend,
-    FaultKind::kMalformedPayload, FaultKind::kMalformedMessage};
+    FaultKind::kMalformedPayload, FaultKind::kMalformedMessage,
+    FaultKind::kForgedWrite};
 
 struct Fault {
   NodeId node;
@@ -47,6 +51,18 @@ struct Fault {
   friend bool operator==(const Fault&, const Fault&) = default;
 };
 
+// What a node tells its peers of a machine that it has caught (membership/accusations.h).
+struct Accusation {
+  std::string key;
+  FaultKind kind = FaultKind::kMalformedMessage;
+
+  friend bool operator==(const Accusation&, const Accusation&) = default;
+};
+
+// A number that this release does not know counts as kMalformedMessage.
+FaultKind FaultKindOf(uint32_t number);
+// In plain words, to follow the node's name: "sent a malformed message".
+absl::string_view DescribeFaultKind(FaultKind kind);
 // "conflicting SEND", …; "?" for a number that is no kind.
 absl::string_view FaultKindName(FaultKind kind);
 

@@ -75,6 +75,12 @@ void NodeState::ReportMalformed(NodeId sender, Effects& effects) const {
                             .instance = {config.epoch, sender, Seq(view())}});
 }
 
+void NodeState::ReportForgery(NodeId sender, Effects& effects) const {
+  effects.faults.push_back({.node = sender,
+                            .kind = FaultKind::kForgedWrite,
+                            .instance = {config.epoch, sender, Seq(view())}});
+}
+
 void NodeState::ReportEquivocation(const TwoLogs& logs,
                                    Effects& effects) const {
   const NodeId signer = quorums().LeaderOf(logs.view);

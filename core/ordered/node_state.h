@@ -118,6 +118,7 @@ struct NodeState {
         {to, MessageOf(numbers, Payload(std::move(payload)))});
   }
   void ReportMalformed(NodeId sender, Effects& effects) const;
+  void ReportForgery(NodeId sender, Effects& effects) const;
   void ReportEquivocation(const TwoLogs& logs, Effects& effects) const;
 
   void Fields(auto& archive) {

@@ -301,7 +301,7 @@ void NormalCase::VerifySeals(Effects& effects) {
   }
   last->is_verified = true;
   if (log_.VerifyUpTo(last->head.place.index, node_.validator)) return;
-  node_.ReportMalformed(node_.InstalledLeader(), effects);
+  node_.ReportForgery(node_.InstalledLeader(), effects);
   monitor_.Abandon(effects);
 }
 

@@ -273,7 +273,7 @@ bool Proposer::Verify(NodeId from, View view, const Entry& proposal,
   // In another configuration, the origin may have had another key or grant.
   if (node_.configuration.IsVoter() &&
       ListOf(view) == node_.configuration.number()) {
-    node_.ReportMalformed(from, effects);
+    node_.ReportForgery(from, effects);
   }
   return false;
 }

@@ -56,6 +56,11 @@ void Fill(const Ping& from, wire::Ping& to) {
   if (vitals.sync_time != 0) to.set_sync_time(vitals.sync_time);
   if (vitals.uptime != 0) to.set_uptime(vitals.uptime);
   for (const Seq seq : vitals.delivered) to.add_delivered(seq.value());
+  for (const Accusation& accusation : vitals.accusations) {
+    wire::Ping::Accusation& added = *to.add_accusations();
+    added.set_key(accusation.key);
+    added.set_kind(static_cast<uint32_t>(accusation.kind));
+  }
   for (const StateMark& state : vitals.states) {
     to.add_states(state.position);
     to.add_states(state.checksum);
@@ -80,6 +85,17 @@ std::vector<Seq> ReadDelivered(const wire::Ping& from) {
   return delivered;
 }
 
+std::vector<Accusation> ReadAccusations(const wire::Ping& from) {
+  constexpr size_t kLongerThanAnyKey = 128;
+  std::vector<Accusation> accusations;
+  for (const wire::Ping::Accusation& each : from.accusations()) {
+    if (accusations.size() == kNodesMax) break;
+    accusations.push_back(
+        {each.key().substr(0, kLongerThanAnyKey), FaultKindOf(each.kind())});
+  }
+  return accusations;
+}
+
 Ping ReadPing(const wire::Ping& from) {
   return {.nonce = from.nonce(),
           .vitals = {.disk_is_full = from.disk_is_full(),
@@ -97,7 +113,8 @@ Ping ReadPing(const wire::Ping& from) {
                          static_cast<uint32_t>(FoundingState::kWaiting))),
                      .delivered = ReadDelivered(from),
                      .uptime = from.uptime(),
-                     .sync_time = from.sync_time()}};
+                     .sync_time = from.sync_time(),
+                     .accusations = ReadAccusations(from)}};
 }
 
 void Fill(const Handshake& from, wire::Handshake& to) {

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/fault.h"
 #include "core/founding_state.h"
 #include "core/state_marks.h"
 #include "core/types.h"
@@ -39,6 +40,8 @@ struct Vitals {
   std::vector<Seq> delivered;
   Duration uptime = 0;     // Its monotonic clock, as the ping left.
   Duration sync_time = 0;  // See flow::SyncTime. 0: not reported.
+  // The members that it has caught itself.
+  std::vector<Accusation> accusations;
 
   friend bool operator==(const Vitals&, const Vitals&) = default;
 };

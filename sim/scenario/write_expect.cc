@@ -10,8 +10,9 @@ namespace {
 
 // By FaultKind, as scenario.proto names them.
 constexpr absl::string_view kFaults[] = {
-    "ANY_FAULT",   "CONFLICTING_SEND",  "CONFLICTING_ECHO", "CONFLICTING_READY",
-    "FORGED_SEND", "MALFORMED_PAYLOAD", "MALFORMED_MESSAGE"};
+    "ANY_FAULT",         "CONFLICTING_SEND", "CONFLICTING_ECHO",
+    "CONFLICTING_READY", "FORGED_SEND",      "MALFORMED_PAYLOAD",
+    "MALFORMED_MESSAGE", "FORGED_WRITE"};
 
 Fields AnswerOf(const ExpectedAnswer& expected) {
   Fields fields;

@@ -1,0 +1,60 @@
+// Accusations: which machines have been caught violating the protocol, and by whom.
+//
+// A node that catches a peer knows that it is Byzantine, but mostly cannot prove that to others. So
+// it accuses the peer's key. The others reach a *verdict* once f + 1 voters have done so, since one
+// of those is correct. A verdict is final, and concerns a key: the machine that replaces the
+// accused one starts without any.
+//
+// Bound: one accusation for each pair of keys that have been in the roster together.
+
+#ifndef DISTDB_CORE_MEMBERSHIP_ACCUSATIONS_H_
+#define DISTDB_CORE_MEMBERSHIP_ACCUSATIONS_H_
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "core/fault.h"
+#include "core/membership/roster.h"
+#include "core/membership/weak_quorum.h"
+#include "core/node_set.h"
+#include "core/types.h"
+
+namespace distdb::membership {
+
+// What is held against one member.
+struct Charge {
+  std::map<NodeId, FaultKind> accusers;  // Those that are still members.
+  bool has_verdict = false;
+};
+
+class Accusations {
+ public:
+  // Reads what ToText has written. Returns nothing for any other text.
+  static std::optional<Accusations> FromText(absl::string_view text);
+  std::string ToText() const;
+
+  // `accuser` has the key that the roster names for it. An accusation of a key that is not in the
+  // roster is ignored. Returns whether anything has changed.
+  bool Add(NodeId accuser, const Accusation& accusation, const Roster& roster,
+           const WeakQuorum& quorum);
+
+  // For each member that is accused, or has a verdict.
+  std::map<NodeId, Charge> Charges(const Roster& roster) const;
+  // What that member has said of the present ones.
+  std::vector<Accusation> MadeBy(NodeId accuser, const Roster& roster) const;
+
+ private:
+  struct Case {
+    std::map<std::string, FaultKind> accusers;  // By key.
+    bool has_verdict = false;
+  };
+
+  std::map<std::string, Case> cases_;  // By the accused key.
+};
+
+}  // namespace distdb::membership
+
+#endif  // DISTDB_CORE_MEMBERSHIP_ACCUSATIONS_H_
