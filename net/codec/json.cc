@@ -1,8 +1,9 @@
 #include "net/codec/json.h"
 
+#include <rapidjson/memorystream.h>
+#include <rapidjson/reader.h>
 #include <rapidjson/writer.h>
 
-#include <algorithm>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
@@ -10,11 +11,34 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "net/codec/utf8.h"
 
 namespace distdb {
+
+namespace {
+
+// How many bytes at the start are UTF-8.
+size_t ValidBytes(absl::string_view text) {
+  size_t end = 0;
+  for (size_t bytes = 1; end < text.size() && bytes > 0; end += bytes)
+    bytes = (text[end] & 0x80) != 0 ? ReadUtf8(text.substr(end)).bytes : 1;
+  return end;
+}
+
+}  // namespace
+
+bool IsJson(absl::string_view text) {
+  rapidjson::MemoryStream input(text.data(), text.size());
+  rapidjson::BaseReaderHandler<> ignored;
+  return !rapidjson::Reader()
+              .Parse<rapidjson::kParseIterativeFlag |
+                     rapidjson::kParseValidateEncodingFlag>(input, ignored)
+              .IsError() &&
+         input.Tell() == text.size();
+}
 
 struct JsonWriter::Output {
   // RapidJSON's concept of a stream.
@@ -52,14 +76,18 @@ void JsonWriter::Put(double value) {
 }
 
 void JsonWriter::Put(absl::string_view text) {
-  std::string valid;
-  while (!text.empty()) {
-    const size_t bytes = ReadUtf8(text).bytes;
-    absl::StrAppend(&valid, bytes == 0 ? "\ufffd" : text.substr(0, bytes));
-    text.remove_prefix(std::max<size_t>(bytes, 1));
-  }
-  output_->writer.String(valid.data(),
-                         static_cast<rapidjson::SizeType>(valid.size()));
+  std::string repaired;
+  for (size_t valid = 0; (valid = ValidBytes(text)) < text.size();
+       text.remove_prefix(valid + 1))
+    absl::StrAppend(&repaired, text.substr(0, valid), "\ufffd");
+  if (!repaired.empty()) text = repaired.append(text.data(), text.size());
+  output_->writer.String(text.empty() ? "" : text.data(),
+                         static_cast<rapidjson::SizeType>(text.size()));
+}
+
+void JsonWriter::Put(JsonBytes json) {
+  if (ValidBytes(json.bytes) == json.bytes.size()) return Put(json.bytes);
+  Write(JsonObject("base64", absl::Base64Escape(json.bytes)));
 }
 
 void JsonWriter::Put(RawJson json) {

@@ -24,6 +24,13 @@ struct RawJson {
   absl::string_view text;
 };
 
+// Bytes that must not change: a string if they are UTF-8, and otherwise {"base64": "…"}.
+struct JsonBytes {
+  absl::string_view bytes;
+};
+
+bool IsJson(absl::string_view text);
+
 class JsonWriter {
  public:
   JsonWriter(const JsonWriter&) = delete;
@@ -67,6 +74,7 @@ class JsonWriter {
   void Put(double value);
   void Put(absl::string_view text);
   void Put(RawJson json);
+  void Put(JsonBytes json);
 
   const bool is_object_;
   const std::unique_ptr<Output> output_;

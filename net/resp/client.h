@@ -45,6 +45,7 @@ class RespClient {
   // The two halves of CallAll, for a caller that keeps several requests in flight.
   absl::Status Send(const std::vector<std::vector<std::string>>& requests,
                     Time deadline);
+  // A Receive of one reply may be repeated after DeadlineExceeded.
   absl::StatusOr<std::vector<RespValue>> Receive(size_t count, Time deadline);
   // A longer reply may fail with DataLoss, and one of twice that length does.
   void LimitReplies(size_t bytes) { reply_bytes_max_ = bytes; }
