@@ -18,6 +18,7 @@
 #include "node/command/reload_command.h"
 #include "node/command/restore_command.h"
 #include "node/command/serve_command.h"
+#include "node/command/status_command.h"
 #include "node/command/undo_command.h"
 #include "node/command/user_command.h"
 #include "node/command/verify_command.h"
@@ -202,11 +203,22 @@ std::vector<Subcommand> DataSubcommands() {
       {"list",
        "[PREFIX]",
        "Prints KEY<tab>VALUE for each key, in key order.",
-       ReadFlags(),
+       ListFlags(),
        0,
        1,
        RunList,
        "distdb list user/",
+       nullptr,
+       {"dir", "json"}},
+      {"watch",
+       "PREFIX",
+       "Prints each key under the prefix that changes, with its latest value. "
+       "Exit code 1: the watch has ended, and may have missed changes.",
+       WatchFlags(),
+       1,
+       1,
+       RunWatch,
+       "distdb watch user/      prints put<tab>KEY<tab>VALUE or delete<tab>KEY",
        nullptr,
        {"dir"}},
       {"backup",
@@ -246,8 +258,12 @@ std::vector<Subcommand> DataSubcommands() {
 // Those that administer a running cluster, and `version`.
 std::vector<Subcommand> AdminSubcommands() {
   return {
-      {"members", "[add | replace N | remove N | cancel]",
-       "Lists or changes the cluster's members.", MembersFlags(), 0, 2,
+      {"members",
+       "[add | replace N | remove N | cancel]",
+       "Lists or changes the cluster's members.",
+       MembersFlags(),
+       0,
+       2,
        RunMembers,
        "distdb members\n"
        "  distdb members add --dir=cluster --host=10.0.0.5\n"
@@ -255,18 +271,35 @@ std::vector<Subcommand> AdminSubcommands() {
        "machine\n"
        "  distdb members remove 4 --dir=cluster\n"
        "  distdb members cancel --dir=cluster         after a killed command "
-       "(bracha, broadcast)"},
-      {"lead", "N", "Transfers leadership to node N (modes raft and ordered).",
-       LeadFlags(), 1, 1, RunLead, "distdb lead 2 --dir=cluster"},
-      {"grant", "[NAME]",
-       "Lists or changes grants: which nodes may write which keys (mode "
+       "(bracha, broadcast)",
+       nullptr,
+       {"json"}},
+      {"lead",
+       "N",
+       "Transfers leadership to node N (modes raft and ordered).",
+       LeadFlags(),
+       1,
+       1,
+       RunLead,
+       "distdb lead 2 --dir=cluster",
+       nullptr,
+       {"yes"}},
+      {"grant",
+       "[NAME]",
+       "Lists or changes grants: which nodes may read and write which keys "
+       "(mode "
        "ordered).",
-       GrantFlags(), 0, 1, RunGrant,
+       GrantFlags(),
+       0,
+       1,
+       RunGrant,
        "distdb grant --dir=cluster\n"
        "  distdb grant kube --nodes=5,6 --prefix= --dir=cluster\n"
        "  distdb grant jobs --nodes=7 --prefix=jobs: --quota=64MiB "
        "--dir=cluster\n"
-       "  distdb grant jobs --remove --dir=cluster"},
+       "  distdb grant jobs --remove --dir=cluster",
+       nullptr,
+       {"json"}},
       {"retention", "",
        "Shows or changes the retention limits of the MVCC history.",
        RetentionFlags(), 0, 0, RunRetention,
@@ -306,10 +339,11 @@ std::vector<Subcommand> AdminSubcommands() {
        RunNodes,
        "distdb nodes --addr=127.0.0.1:7002",
        nullptr,
-       {"dir"}},
+       {"dir", "json"}},
       {"status",
        "",
-       "Prints health, remaining fault tolerance and counters. Exit code 1: "
+       "Prints health, remaining fault tolerance and counters; with --dir it "
+       "asks all members. Exit code 1: "
        "writes cannot commit, or a fault was detected.",
        StatusFlags(),
        0,

@@ -124,6 +124,9 @@ class Backend {
   virtual std::string Status(bool shows_keys) const = 0;
   virtual std::string StatusJson(bool shows_keys) const = 0;
 
+  // DISTDB.STATUS PROOF: that of the member's equivocation, or empty.
+  virtual std::string ProofAgainst(NodeId /*member*/) const { return ""; }
+
   // DISTDB.MEMBERS, with what stands behind the name: who belongs to the cluster, or a
   // change of that.
   virtual absl::StatusOr<std::string> ChangeMembers(

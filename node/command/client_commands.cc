@@ -1,6 +1,5 @@
 #include "node/command/client_commands.h"
 
-#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,15 +15,14 @@
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
 #include "core/command.h"
 #include "core/types.h"
+#include "net/codec/json.h"
 #include "node/api/token.h"
 #include "node/command/catch_up.h"
 #include "node/command/command_line.h"
@@ -32,10 +30,8 @@
 #include "node/command/exit.h"
 #include "node/command/sign_in.h"
 #include "node/command/size_flag.h"
-#include "node/command/status_form.h"
 #include "node/tell/format.h"
 
-ABSL_DECLARE_FLAG(std::string, dir);
 ABSL_FLAG(
     std::string, at_least, "",
     "A token printed by put: wait until the node has applied that write.");
@@ -59,23 +55,14 @@ ABSL_FLAG(absl::optional<absl::Duration>, expires_in, absl::nullopt,
           "The key's time to live, such as 250ms, 30s or 24h; by default it "
           "never expires.");
 
-ABSL_FLAG(bool, watch, false, "Print the output again every second.");
-ABSL_FLAG(bool, all, false,
-          "Print all fields on a terminal, instead of a summary. Files and "
-          "pipes always receive all fields.");
-ABSL_FLAG(bool, json, false,
-          "Print the status as JSON, including the list of nodes.");
+ABSL_FLAG(bool, json, false, "Print the result as JSON.");
 
 namespace distdb {
 namespace {
 
-absl::StatusOr<DatabaseClient> ConnectToCluster() {
-  return ConnectAsAsked(ResolvePath(absl::GetFlag(FLAGS_dir)));
-}
-
 // Connects and runs `ask`, which returns the exit code or an error.
 template <typename Ask>
-int WithClient(absl::StatusOr<DatabaseClient> (*connect)(), Ask ask) {
+int WithClient(Ask ask) {
   const DatabaseClient::Freshness freshness{
       .at_least = absl::GetFlag(FLAGS_at_least),
       .stale = absl::GetFlag(FLAGS_stale)};
@@ -89,7 +76,7 @@ int WithClient(absl::StatusOr<DatabaseClient> (*connect)(), Ask ask) {
                          "a specific write; pass only one of them"));
     }
   }
-  absl::StatusOr<DatabaseClient> client = connect();
+  absl::StatusOr<DatabaseClient> client = ConnectToData();
   if (!client.ok()) return FailToConnect(client.status());
   const absl::StatusOr<int> code = ask(*client, freshness);
   return code.ok() ? *code : Fail(kExitFailed, code.status());
@@ -106,11 +93,16 @@ void PrintLine(absl::string_view line) {
 
 // How a read is written: as --raw or --escaped say, or else as suits people and
 // their tools.
-enum class Form { kFitting, kRaw, kEscaped };
+enum class Form { kFitting, kRaw, kEscaped, kJson };
 
 absl::StatusOr<Form> ReadFormFlags() {
   const bool raw = absl::GetFlag(FLAGS_raw);
   const bool escaped = absl::GetFlag(FLAGS_escaped);
+  if (absl::GetFlag(FLAGS_json)) {
+    if (!raw && !escaped) return Form::kJson;
+    return absl::InvalidArgumentError(
+        "--json cannot be combined with --raw or --escaped; pass only one");
+  }
   if (raw && escaped) {
     return absl::InvalidArgumentError(
         "--raw and --escaped are mutually exclusive; pass only one of them");
@@ -136,7 +128,20 @@ void PrintEntry(const KeyValue& entry, Form form) {
           absl::StrCat(Escaped(entry.key), "\t", Escaped(entry.value)));
     case Form::kFitting:
       return PrintLine(FormatEntry(entry));
+    case Form::kJson:
+      return Print(JsonObject("key", JsonBytes{entry.key}, "value",
+                              JsonBytes{entry.value})
+                       .Finish());
   }
+}
+
+void PrintEntries(const std::vector<KeyValue>& entries, Form form) {
+  if (form == Form::kJson) Print("[");
+  for (const KeyValue& entry : entries) {
+    if (form == Form::kJson && &entry != entries.data()) Print(",");
+    PrintEntry(entry, form);
+  }
+  if (form == Form::kJson) PrintLine("]");
 }
 
 // What --expires_in says in milliseconds; nothing: it was not given.
@@ -189,23 +194,17 @@ absl::StatusOr<std::string> ReadValue() {
       "KEY < FILE`");
 }
 
-int PrintText(const absl::StatusOr<std::string>& text) {
-  if (!text.ok()) return Fail(kExitFailed, text.status());
-  std::fputs(text->c_str(), stdout);
-  return kExitDone;
-}
-
 }  // namespace
 
 std::vector<absl::string_view> ClientFlags() { return WithDataFlags(); }
 std::vector<absl::string_view> PutFlags() {
   return WithDataFlags({"expires_in"});
 }
-std::vector<absl::string_view> NodesFlags() {
-  return WithConnectFlags({"dir"});
+std::vector<absl::string_view> ListFlags() {
+  return WithDataFlags({"at_least", "stale", "raw", "escaped", "json"});
 }
-std::vector<absl::string_view> StatusFlags() {
-  return WithConnectFlags({"dir", "all", "json", "watch"});
+std::vector<absl::string_view> WatchFlags() {
+  return WithDataFlags({"escaped"});
 }
 std::vector<absl::string_view> ReadFlags() {
   return WithDataFlags({"at_least", "stale", "raw", "escaped"});
@@ -218,7 +217,6 @@ int RunPut(const std::vector<std::string>& arguments) {
       arguments.size() > 1 ? arguments[1] : ReadValue();
   if (!value.ok()) return Fail(kExitBadUsage, value.status());
   return WithClient(
-      ConnectToData,
       [&](DatabaseClient& client,
           const DatabaseClient::Freshness&) -> absl::StatusOr<int> {
         const absl::StatusOr<std::string> token =
@@ -233,7 +231,6 @@ int RunGet(const std::vector<std::string>& arguments) {
   const absl::StatusOr<Form> form = ReadFormFlags();
   if (!form.ok()) return Fail(kExitBadUsage, form.status());
   return WithClient(
-      ConnectToData,
       [&](DatabaseClient& client,
           const DatabaseClient::Freshness& freshness) -> absl::StatusOr<int> {
         const absl::StatusOr<absl::optional<std::string>> value =
@@ -274,7 +271,6 @@ int RunRetention(const std::vector<std::string>& /*arguments*/) {
     words.insert(words.end(),
                  {"SECONDS", absl::StrCat(absl::ToInt64Seconds(*age))});
   return WithClient(
-      ConnectToData,
       [&](DatabaseClient& client,
           const DatabaseClient::Freshness&) -> absl::StatusOr<int> {
         // A read makes the node catch up: it might not know yet that the history has begun.
@@ -295,7 +291,6 @@ int RunRetention(const std::vector<std::string>& /*arguments*/) {
 
 int RunDelete(const std::vector<std::string>& arguments) {
   return WithClient(
-      ConnectToData,
       [&](DatabaseClient& client,
           const DatabaseClient::Freshness&) -> absl::StatusOr<int> {
         const absl::StatusOr<DatabaseClient::Deleted> deleted =
@@ -310,7 +305,6 @@ int RunList(const std::vector<std::string>& arguments) {
   const absl::StatusOr<Form> form = ReadFormFlags();
   if (!form.ok()) return Fail(kExitBadUsage, form.status());
   return WithClient(
-      ConnectToData,
       [&](DatabaseClient& client,
           const DatabaseClient::Freshness& freshness) -> absl::StatusOr<int> {
         const std::string prefix = arguments.empty() ? "" : arguments[0];
@@ -321,7 +315,7 @@ int RunList(const std::vector<std::string>& arguments) {
         if (absl::IsOutOfRange(at_once))
           entries = client.List(prefix, freshness);
         if (!entries.ok()) return entries.status();
-        for (const KeyValue& entry : *entries) PrintEntry(entry, *form);
+        PrintEntries(*entries, *form);
         // Local reads promise no single state.
         if (at_once.ok() || ModeOfLocalReads(client) != nullptr)
           return kExitDone;
@@ -334,65 +328,35 @@ int RunList(const std::vector<std::string>& arguments) {
       });
 }
 
-int RunNodes(const std::vector<std::string>&) {
-  return WithClient(
-      ConnectToCluster,
-      [](DatabaseClient& client, const DatabaseClient::Freshness&)
-          -> absl::StatusOr<int> { return PrintText(client.Nodes()); });
-}
-
-// What a terminal of so many rows shows without moving the first line away. 0 or less:
-// it has not said how many it has.
-absl::string_view FirstLines(absl::string_view text, int rows) {
-  size_t end = 0;
-  for (int row = 0; row < rows && end != absl::string_view::npos; ++row) {
-    end = text.find('\n', end + 1);
-  }
-  return end == 0 ? text : text.substr(0, end);
-}
-
-// As --all says, or else as suits people and their tools.
-std::string InForm(std::string status) {
-  if (isatty(STDOUT_FILENO) != 1) return status;
-  if (!absl::GetFlag(FLAGS_all)) {
-    return BriefStatus(status) + "(--all prints all fields)\n";
-  }
-  // The first line may be out of sight.
-  return absl::StrCat(status, status.substr(0, status.find('\n') + 1));
-}
-
-int RunStatus(const std::vector<std::string>&) {
-  const auto print =
-      [](DatabaseClient& client,
-         const DatabaseClient::Freshness&) -> absl::StatusOr<int> {
-    if (absl::GetFlag(FLAGS_json)) {
-      const absl::StatusOr<std::string> json = client.StatusJson();
-      if (!json.ok()) return json.status();
-      Print(*json);
-      return absl::StrContains(*json, "\"healthy\":false") ? kExitFailed
-                                                           : kExitDone;
+int RunWatch(const std::vector<std::string>& arguments) {
+  const Form form =
+      absl::GetFlag(FLAGS_escaped) ? Form::kEscaped : Form::kFitting;
+  const auto print = [form](const std::string& key,
+                            const absl::optional<std::string>& value) {
+    Print(value.has_value() ? "put\t" : "delete\t");
+    if (value.has_value()) {
+      PrintEntry({key, *value}, form);
+    } else {
+      PrintLine(form == Form::kEscaped ? Escaped(key) : Printable(key));
     }
-    absl::StatusOr<std::string> text = client.Status();
-    if (!text.ok()) return text.status();
-    const bool is_healthy = !absl::StrContains(*text, "\nhealthy: no\n");
-    *text = InForm(*std::move(text));
-    // On a terminal each takes the place of the last.
-    winsize size{};
-    const bool replaces = absl::GetFlag(FLAGS_watch) &&
-                          ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0;
-    Print(replaces ? absl::StrCat("\033[H\033[2J",
-                                  FirstLines(*text, size.ws_row - 1))
-                   : *text);
-    return is_healthy ? kExitDone : kExitFailed;
+    return std::fflush(stdout) == 0;
   };
-  int code = WithClient(ConnectToCluster, print);
-  while (absl::GetFlag(FLAGS_watch) && code != kExitBadUsage &&
-         std::fflush(stdout) == 0) {
-    absl::SleepFor(absl::Seconds(1));
-    if (isatty(STDOUT_FILENO) != 1 && !absl::GetFlag(FLAGS_json)) Print("\n");
-    code = WithClient(ConnectToCluster, print);
-  }
-  return code;
+  return WithClient(
+      [&](DatabaseClient& client,
+          const DatabaseClient::Freshness&) -> absl::StatusOr<int> {
+        bool has_started = false;
+        const auto start = [&] {
+          has_started = true;
+          std::fputs("Watching; Ctrl-C ends it.\n", stderr);
+        };
+        const absl::Status why = client.Watch(arguments[0], start, print);
+        if (why.ok()) return kExitDone;
+        if (!has_started) return why;
+        return Fail(kExitFailed,
+                    absl::StrCat("the watch has ended, and may have missed "
+                                 "changes; list the keys, and watch again: ",
+                                 why.message()));
+      });
 }
 
 }  // namespace distdb

@@ -1,5 +1,5 @@
-// The subcommands that ask a running node: put, get, delete, list, nodes,
-// status, retention. Results go to standard output, errors to standard error.
+// The subcommands that ask a running node: put, get, delete, list, watch,
+// retention. Results go to standard output, errors to standard error.
 //
 // A value that goes to a file or a pipe is written as it is, so that a file
 // that was put is got again; a terminal is shown escapes in place of what is
@@ -18,8 +18,8 @@ namespace distdb {
 // The flags that they read, for the table of subcommands.
 std::vector<absl::string_view> ClientFlags();
 std::vector<absl::string_view> PutFlags();
-std::vector<absl::string_view> NodesFlags();
-std::vector<absl::string_view> StatusFlags();
+std::vector<absl::string_view> ListFlags();
+std::vector<absl::string_view> WatchFlags();
 std::vector<absl::string_view> ReadFlags();
 std::vector<absl::string_view> RetentionFlags();
 
@@ -28,9 +28,8 @@ int RunPut(const std::vector<std::string>& arguments);
 int RunGet(const std::vector<std::string>& arguments);
 int RunDelete(const std::vector<std::string>& arguments);
 int RunList(const std::vector<std::string>& arguments);
-int RunNodes(const std::vector<std::string>& arguments);
+int RunWatch(const std::vector<std::string>& arguments);
 int RunRetention(const std::vector<std::string>& arguments);
-int RunStatus(const std::vector<std::string>& arguments);
 
 }  // namespace distdb
 

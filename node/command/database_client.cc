@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -438,13 +439,70 @@ bool DatabaseClient::TurnToNext() {
   return false;
 }
 
-absl::StatusOr<DatabaseClient> DatabaseClient::ConnectTo(
-    const Endpoint& node, Duration wait_max) const {
-  Access access = access_;
-  access.wait_max = wait_max;
+DatabaseClient::Access DatabaseClient::Access::ToOne(const Endpoint& node,
+                                                     Duration wait) const {
+  Access access = *this;
+  access.wait_max = wait;
   access.reply_bytes_max = kOtherNodeReplyMax;
   access.nodes = {node};
-  return Connect(std::move(access));
+  return access;
+}
+
+absl::StatusOr<DatabaseClient> DatabaseClient::ConnectTo(
+    const Endpoint& node, Duration wait_max) const {
+  return Connect(access_.ToOne(node, wait_max));
+}
+
+absl::Status DatabaseClient::Watch(
+    const std::string& prefix, absl::FunctionRef<void()> on_start,
+    absl::FunctionRef<bool(const std::string&,
+                           const absl::optional<std::string>&)>
+        on_change) {
+  constexpr absl::string_view kChannel = "__keyspace@0__:";
+  constexpr Duration kSilenceMax = 5 * kSecond;
+  // A subscription says nothing of permissions, or of a node that has lost its peers.
+  absl::Status status = Get(prefix, {}).status();
+  if (!status.ok()) return status;
+  access_.nodes = {access_.nodes[at_]};
+  at_ = 0;
+  absl::StatusOr<RespClient> events = Enter(access_, access_.nodes[0]);
+  if (!events.ok()) return events.status();
+  const std::string pattern = absl::StrCat(
+      kChannel,
+      absl::StrReplaceAll(
+          prefix, {{"\\", "\\\\"}, {"*", "\\*"}, {"?", "\\?"}, {"[", "\\["}}),
+      "*");
+  status = AskOnce(*events, {{"PSUBSCRIBE", pattern}}, CallTimeout()).status();
+  if (status.ok()) on_start();
+  while (status.ok()) {
+    const Answers event =
+        events->Receive(1, EventLoop::ReadClock() + kSilenceMax);
+    if (absl::IsDeadlineExceeded(event.status())) {
+      status = Get(prefix, {}).status();
+      continue;
+    }
+    if (!event.ok()) return event.status();
+    // "pmessage", the pattern, the channel and the event.
+    const std::vector<RespValue>& parts = event->front().elements;
+    if (parts.size() != 4) return Unexpected(event->front());
+    const std::string key(absl::StripPrefix(parts[2].text, kChannel));
+    absl::StatusOr<absl::optional<std::string>> value =
+        absl::optional<std::string>();
+    if (parts[3].text == "set") {
+      value = Get(key, {.stale = true});
+      if (value.ok() && !value->has_value()) continue;  // Its deletion follows.
+    }
+    status = value.status();
+    if (status.ok() && !on_change(key, *value)) break;
+  }
+  return status;
+}
+
+absl::StatusOr<std::string> DatabaseClient::Proof(NodeId member) {
+  absl::StatusOr<RespValue> answer =
+      Call({"DISTDB.STATUS", "PROOF", absl::StrCat(member.value() + 1)});
+  if (!answer.ok()) return answer.status();
+  return std::move(answer->text);
 }
 
 void DatabaseClient::Reconnect() {

@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -33,6 +34,9 @@ class DatabaseClient {
  public:
   // Which nodes are asked, and as which user.
   struct Access {
+    // To that node alone, for short replies.
+    Access ToOne(const Endpoint& node, Duration wait) const;
+
     std::vector<Endpoint> nodes;  // One or more.
     ClientTls tls;                // Null: in the clear.
     std::string user;
@@ -160,6 +164,17 @@ class DatabaseClient {
                                            Duration wait_max) const;
   // Connects anew, also to the node that was asked last. Where none answers, nothing changes.
   void Reconnect();
+
+  // Calls `on_change` with each key under the prefix that changes from now on, and its latest value
+  // at this node. It returns only if that fails, or with OK once `on_change` returns false.
+  absl::Status Watch(
+      const std::string& prefix, absl::FunctionRef<void()> on_start,
+      absl::FunctionRef<bool(const std::string& key,
+                             const absl::optional<std::string>& value)>
+          on_change);
+
+  // Empty unless the node has a proof that this member has equivocated.
+  absl::StatusOr<std::string> Proof(NodeId member);
 
   // Lines for people, each ended by '\n'.
   absl::StatusOr<std::string> Nodes();

@@ -19,6 +19,7 @@
 #include "node/command/command_line.h"
 #include "node/command/epoch_client.h"
 #include "node/command/exit.h"
+#include "node/command/member_list.h"
 #include "node/command/new_node.h"
 #include "node/command/sign_in.h"
 #include "node/config/cluster_files.h"
@@ -279,8 +280,7 @@ int RunEpochCommand(const std::string& dir, const std::string& verb,
   if (verb.empty()) {
     const absl::StatusOr<std::string> listing = client->Members({});
     if (!listing.ok()) return Fail(kExitFailed, listing.status());
-    std::fputs(listing->c_str(), stdout);
-    std::fflush(stdout);
+    PrintMembers(*listing, FindFaulty(*client, dir));
   } else if (const NodeConfig config = AnyConfigIn(dir).value_or(NodeConfig());
              !HasEpochs(config)) {
     return Fail(kExitFailed, WhyMembersStay(config));

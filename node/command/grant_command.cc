@@ -25,6 +25,7 @@
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
 #include "node/command/look.h"
+#include "node/command/member_list.h"
 #include "node/command/members_command.h"
 #include "node/command/operators_word.h"
 #include "node/command/sign_in.h"
@@ -74,20 +75,6 @@ ABSL_FLAG(bool, remove, false, "Remove the grant, and keep its keys.");
 
 namespace distdb {
 namespace {
-
-void PrintGrants(const std::optional<Grants>& grants) {
-  if (!grants.has_value()) {
-    std::fputs("There are no grants: every member may write all keys.\n",
-               stderr);
-    return;
-  }
-  if (grants->empty())
-    std::fputs(
-        "Writes require a grant, and there is none: no member may write.\n",
-        stderr);
-  for (const auto& [name, grant] : *grants)
-    std::printf("%s %s\n", name.c_str(), GrantText(grant).c_str());
-}
 
 // What the flags leave out stays as it is.
 absl::StatusOr<Grant> GrantOfFlags(const std::string& name,
@@ -274,7 +261,8 @@ int SetGrant(DatabaseClient& client, const ClusterListing& listing,
 }  // namespace
 
 std::vector<absl::string_view> GrantFlags() {
-  return WithConnectFlags({"dir", "nodes", "prefix", "quota", "remove", "yes"});
+  return WithConnectFlags(
+      {"dir", "nodes", "prefix", "quota", "remove", "yes", "json"});
 }
 
 int RunGrant(const std::vector<std::string>& arguments) {

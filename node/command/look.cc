@@ -5,7 +5,6 @@
 #include <future>
 #include <map>
 #include <string>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -34,20 +33,6 @@ uint32_t NumberInStatus(DatabaseClient& client, const char* name) {
   uint32_t number = 0;
   const std::string status = client.Status().value_or("");
   return absl::SimpleAtoi(ValueInStatus(status, name), &number) ? number : 0;
-}
-
-// Returns `ask(item)` for each item. All run at once, so a node that hangs delays no other.
-template <typename Item, typename Ask>
-auto InParallel(const std::vector<Item>& items, const Ask& ask) {
-  using Answer = std::invoke_result_t<const Ask&, const Item&>;
-  std::vector<std::future<Answer>> asked;
-  asked.reserve(items.size());
-  for (const Item& item : items)
-    asked.push_back(std::async(std::launch::async, [&] { return ask(item); }));
-  std::vector<Answer> answers;
-  answers.reserve(items.size());
-  for (std::future<Answer>& answer : asked) answers.push_back(answer.get());
-  return answers;
 }
 
 // By the number that the node there claims, or 0. The first claim to a number counts.

@@ -4,8 +4,11 @@
 #define DISTDB_NODE_COMMAND_LOOK_H_
 
 #include <cstdint>
+#include <future>
 #include <map>
 #include <string>
+#include <type_traits>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -19,6 +22,20 @@ namespace distdb {
 
 // How long a node may take that is asked beside the first one.
 inline constexpr Duration kOtherNodeWait = 2 * kSecond;
+
+// Returns `ask(item)` for each item. All run at once, so a node that hangs delays no other.
+template <typename Item, typename Ask>
+auto InParallel(const std::vector<Item>& items, const Ask& ask) {
+  using Answer = std::invoke_result_t<const Ask&, const Item&>;
+  std::vector<std::future<Answer>> asked;
+  asked.reserve(items.size());
+  for (const Item& item : items)
+    asked.push_back(std::async(std::launch::async, [&] { return ask(item); }));
+  std::vector<Answer> answers;
+  answers.reserve(items.size());
+  for (std::future<Answer>& answer : asked) answers.push_back(answer.get());
+  return answers;
+}
 
 // Returns 0 for a release that does not report it.
 uint32_t EntryFormatAt(DatabaseClient& client);

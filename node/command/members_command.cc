@@ -38,6 +38,7 @@
 #include "node/command/exit.h"
 #include "node/command/how_to_start.h"
 #include "node/command/look.h"
+#include "node/command/member_list.h"
 #include "node/command/new_node.h"
 #include "node/command/operators_word.h"
 #include "node/command/sign_in.h"
@@ -55,10 +56,12 @@ ABSL_FLAG(bool, observer, false,
           "With add: add an observer, which replicates all data and serves "
           "reads, but never votes.");
 ABSL_DECLARE_FLAG(std::string, for);
+ABSL_DECLARE_FLAG(bool, json);
 ABSL_FLAG(bool, yes, false,
           "Proceed even if fault tolerance drops during or after the change, "
           "or the nodes' keys or users differ. With upgrade and found: even if "
-          "members are down. With undo: write the keys.");
+          "members are down. With lead: even if that node is Byzantine. With "
+          "undo: write the keys.");
 
 namespace distdb {
 namespace {
@@ -415,12 +418,10 @@ int ExitCode(const absl::Status& status) {
 }
 
 // Prints one node's listing, and brings the directory up to date.
-int ListMembers(const DatabaseClient& client, const std::string& dir,
+int ListMembers(DatabaseClient& client, const std::string& dir,
                 const ClusterListing& listing) {
-  const std::string text =
-      WithAddressesOf(RelocateListing(dir, listing), listing.text);
-  std::fwrite(text.data(), 1, text.size(), stdout);
-  std::fflush(stdout);
+  PrintMembers(WithAddressesOf(RelocateListing(dir, listing), listing.text),
+               FindFaulty(client, dir));
   const absl::StatusOr<ClusterListing> believed =
       IsOrderedByFiles() ? LookAtAll(client, listing, /*is_first_look=*/true)
                          : listing;
@@ -528,10 +529,12 @@ int RunLogCommand(const std::string& dir, const std::string& verb,
 }  // namespace
 
 std::vector<absl::string_view> MembersFlags() {
-  return WithConnectFlags({"dir", "host", "observer", "for", "yes"});
+  return WithConnectFlags({"dir", "host", "observer", "for", "yes", "json"});
 }
 
-std::vector<absl::string_view> LeadFlags() { return WithConnectFlags({"dir"}); }
+std::vector<absl::string_view> LeadFlags() {
+  return WithConnectFlags({"dir", "yes"});
+}
 
 int RunMembers(const std::vector<std::string>& arguments) {
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
@@ -559,6 +562,9 @@ int RunMembers(const std::vector<std::string>& arguments) {
   if (absl::GetFlag(FLAGS_yes) && verb.empty()) {
     return Fail(kExitBadUsage, "--yes is for members add, replace and remove");
   }
+  if (absl::GetFlag(FLAGS_json) && !verb.empty())
+    return Fail(kExitBadUsage,
+                "--json is for `members` alone, which lists them");
   if (verb == "add" && arguments.size() > 1) {
     return Fail(kExitBadUsage,
                 "members add takes no node ID; it assigns a free one");
@@ -598,6 +604,14 @@ int RunLead(const std::vector<std::string>& arguments) {
   if (!id.ok()) return Fail(kExitBadUsage, id.status());
   return WithCluster(/*leaving=*/0, [&](DatabaseClient& client,
                                         const ClusterListing& listing) {
+    if (!absl::GetFlag(FLAGS_yes) &&
+        FindFaulty(client, ResolvePath(absl::GetFlag(FLAGS_dir)))
+            .Contains(NodeId(*id - 1))) {
+      return Fail(kExitFailed,
+                  absl::StrCat("node ", *id,
+                               " is proven to be Byzantine, and must not lead; "
+                               "choose another node"));
+    }
     return ExitCode(Run(client, listing, {Verb::kLead, *id}));
   });
 }

@@ -359,6 +359,25 @@ absl::StatusOr<DatabaseClient::Access> AccessAsAsked(const std::string& dir,
   return AccessToApplication(dir, application, (*known)[application]);
 }
 
+absl::StatusOr<DatabaseClient::Access> AccessToMembers(
+    const std::string& dir, const std::string& application) {
+  if (application.empty()) {
+    absl::StatusOr<DatabaseClient::Access> access =
+        AccessToApplication(dir, application, {kFirstNode});
+    if (access.ok() && IsOnlyForEndpoints(dir, access->user, access->password))
+      return absl::InvalidArgumentError("the password belongs to an endpoint");
+    return access;
+  }
+  const std::string credentials = CredentialsPath(dir, application);
+  const absl::StatusOr<std::string> password =
+      ReadPassword(FileIn(credentials, "password"));
+  if (!password.ok()) return password.status();
+  const absl::StatusOr<ClientTls> tls = TlsAsAsked(credentials);
+  if (!tls.ok()) return tls.status();
+  return DatabaseClient::Access{
+      .tls = *tls, .user = "default", .password = *password};
+}
+
 absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
                                               uint32_t last) {
   return ConnectWith(AccessAsAsked(dir, last));

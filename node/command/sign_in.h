@@ -37,6 +37,11 @@ absl::StatusOr<DatabaseClient> ConnectAsAsked(const std::string& dir,
 absl::StatusOr<DatabaseClient::Access> AccessAsAsked(const std::string& dir,
                                                      uint32_t last = 0);
 
+// The credentials for the endpoints of `application`, or with "" for the other members, without
+// addresses. Neither side gets the password of the other.
+absl::StatusOr<DatabaseClient::Access> AccessToMembers(
+    const std::string& dir, const std::string& application);
+
 // For commands that read or write keys. If --dir has endpoints, it connects to those of the
 // application --for, or of the only one, because a voter is not trusted with data.
 absl::StatusOr<DatabaseClient> ConnectToData();

@@ -15,8 +15,11 @@ namespace {
 Brief BriefOf(absl::string_view name) {
   if (absl::StartsWith(name, kFaultsOfNodePrefix)) name = kFaultsOfNode;
   if (absl::StartsWith(name, kGrantPrefix)) name = kGrantField;
+  const absl::string_view stem =
+      name.substr(0, name.find_last_not_of("0123456789") + 1);
   for (const StatusField& field : StatusFields()) {
-    if (field.name == name) return field.brief;
+    if (field.name == name || field.name == absl::StrCat(stem, "N"))
+      return field.brief;
   }
   return Brief::kOmitted;
 }

@@ -71,8 +71,7 @@ absl::Status ReadToEnd(BackupReader& backup) {
 }
 
 // One node, as the operator's folder has it.
-class KnownNode final : public Signer {
- public:
+struct KnownNode {
   absl::Status Load(uint32_t id) {
     const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
     const std::string earlier = ResolvePath(absl::GetFlag(FLAGS_earlier));
@@ -87,13 +86,6 @@ class KnownNode final : public Signer {
         ParsePublicKey(FindMember(config, config.node_id()).public_key());
     key = parsed.value_or(PublicKey());
     return parsed.status();
-  }
-
-  Signature Sign(absl::string_view) const override { return {}; }
-  bool Verify(NodeId, absl::string_view text,
-              const Signature& signature) const override {
-    return distdb::Verify(
-        key, text, std::string(signature.bytes.begin(), signature.bytes.end()));
   }
 
   NodeConfig config;
@@ -112,9 +104,8 @@ int VerifyProof(const std::string& path, absl::string_view bytes) {
   KnownNode accused;
   if (const absl::Status status = accused.Load(id); !status.ok())
     return Fail(kExitBadUsage, status);
-  const Sha256Digester digester;
-  if (!proof.IsProven({accused, digester, Epoch(accused.config.epoch()),
-                       ordered::Quorums(1)})) {
+  if (!IsProofAgainst(proof, ToString(accused.key),
+                      Epoch(accused.config.epoch()))) {
     return Fail(
         kExitFailed,
         absl::StrCat(path, " is not a valid proof against the key that node ",

@@ -106,6 +106,8 @@ absl::StatusOr<NodeConfig> LoadNodeConfig(const std::string& path) {
     config->set_client_ca_file(
         (folder / config->client_ca_file()).lexically_normal());
   }
+  if (!config->audit_log().empty())
+    config->set_audit_log((folder / config->audit_log()).lexically_normal());
   if (!config->record_file().empty()) {
     config->set_record_file(
         (folder / config->record_file()).lexically_normal());

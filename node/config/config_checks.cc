@@ -320,6 +320,8 @@ absl::Status CheckLimits(const NodeConfig& config, const ConfigPlaces& places) {
          kSnapshotLogBytesRange},
         {"record_bytes", config.record_bytes(), kRecordBytesRange},
         {"record_files", config.record_files(), kRecordFilesRange},
+        {"audit_log_bytes", config.audit_log_bytes(), kRecordBytesRange},
+        {"audit_log_files", config.audit_log_files(), kAuditLogFilesRange},
         {"election_timeout_ms", config.election_timeout_ms(),
          kElectionTimeoutMsRange},
         {"log_check_interval_ms", config.log_check_interval_ms(),

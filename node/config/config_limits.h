@@ -30,6 +30,7 @@ inline constexpr Range kSegmentBytesRange{64 * 1024, 1024 * 1024 * 1024};
 inline constexpr Range kSnapshotLogBytesRange{64 * 1024, kAnySize};
 inline constexpr Range kRecordBytesRange{64 * 1024, kAnySize};
 inline constexpr Range kRecordFilesRange{1, 1000};
+inline constexpr Range kAuditLogFilesRange{2, 1000};
 inline constexpr Range kElectionTimeoutMsRange{20, 60'000};
 inline constexpr Range kLogCheckIntervalMsRange{10, 86'400'000};
 inline constexpr Range kWatchProgressIntervalMsRange{100, 86'400'000};

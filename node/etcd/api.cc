@@ -224,6 +224,8 @@ absl::Status EtcdApi::Dispatch(StreamId id, const User* user,
   } else if (MessageAs<pb::SnapshotRequest>(request) != nullptr) {
     if (!HasUnrestricted(user, kRightToBackUp))
       return service::PermissionDenied();
+    if (const ReadScope* const scope = backend_.replica().Scope())
+      return scope->refusal();
     AwaitFreshSnapshot(id);
   } else {
     const std::shared_ptr response = NewResponse(stream, service_.revision());
@@ -587,6 +589,17 @@ bool EtcdApi::RenewUser(StreamId id, Stream& stream) {
   stream.user = std::make_unique<User>(*now);
   return IsSnapshot(*stream.method) ? HasUnrestricted(now, kRightToBackUp)
                                     : service_.IsStillPermitted(id, *now);
+}
+
+void EtcdApi::EndCheckedCalls() {
+  constexpr absl::string_view kWhy =
+      "this node's grant has changed during the call; a write may still take "
+      "effect";
+  EndLongCalls(kWhy);
+  for (auto at = streams_.begin(); at != streams_.end();) {
+    const auto& [id, stream] = *at++;
+    if (stream.is_dispatched) Finish(id, absl::DeadlineExceededError(kWhy));
+  }
 }
 
 void EtcdApi::EndLongCalls(absl::string_view why) {

@@ -148,6 +148,8 @@ class EtcdApi : private service::Host {
 
   // Ends the long calls and snapshots that their users may no longer make.
   void SetUsers(Users users);
+  // The node's ReadScope has shrunk. Ends all calls, since they were checked by the earlier one.
+  void EndCheckedCalls();
   // Ends watches, and calls that wait for a lock. Clients resume at another node.
   void EndLongCalls(absl::string_view why);
 

@@ -74,6 +74,7 @@ absl::Status Dedicate(const std::string& dir, const std::string& application,
                       NodeConfig& config) {
   config.set_application(application);
   config.clear_client_names();
+  config.clear_read_all_keys();
   if (config.has_issued_certificate()) {
     absl::Status created =
         ReadOrCreateCa(CredentialsPath(dir, application)).status();
@@ -211,6 +212,8 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
   const std::string peer = AddressOn(host, like.peer_address(), up, taken);
   if (!client.empty()) added.set_client_address(client);
   if (!peer.empty()) added.set_peer_address(peer);
+  // Two nodes of one machine must not write the same file.
+  if (host.empty() && !replaces) config->clear_audit_log();
   config->set_node_id(id);
   config->set_data_dir(absl::StrCat("node-", id));
   config->set_key_file(absl::StrCat("node-", id, "/key.pem"));

@@ -254,14 +254,13 @@ std::string MembersText(const NodeConfig& config,
       config.admin_key(), " change: ", change, "\n");
   for (const auto& [id, member] : listing.members) {
     const membership::Location& at = member.location;
-    absl::StrAppend(&text, id, " ",
-                    at.client_address.empty() ? "unknown" : at.client_address,
-                    " ", kStates[static_cast<size_t>(member.state)],
-                    member.is_learner ? " listens" : "",
-                    member.is_observer ? " observes" : "",
-                    member.leads ? " leads" : "",
-                    " since=", FormatSince(at.since), " peer=", at.peer_address,
-                    " key=", member.key, "\n");
+    absl::StrAppend(
+        &text, id, " ",
+        at.client_address.empty() ? "unknown" : at.client_address, " ",
+        NameOf(member.state), member.is_learner ? " listens" : "",
+        member.is_observer ? " observes" : "", member.leads ? " leads" : "",
+        " since=", FormatSince(at.since), " peer=", at.peer_address,
+        " key=", member.key, "\n");
   }
   return text;
 }
@@ -281,9 +280,16 @@ std::string MembersText(const NodeConfig& config,
   return text;
 }
 
+absl::string_view NameOf(Listed::State state) {
+  return kStates[static_cast<size_t>(state)];
+}
+
 ClusterListing ReadListing(absl::string_view text) {
   ClusterListing listing;
   listing.text = std::string(text);
+  const std::pair<absl::string_view, std::string> first =
+      absl::StrSplit(text.substr(0, text.find('\n')), " change: ");
+  listing.change = first.second;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     std::vector<absl::string_view> words = absl::StrSplit(line, ' ');
     if (words.size() < 3) continue;
@@ -363,6 +369,10 @@ std::string NumbersOf(NodeSet nodes) {
   for (const NodeId node : nodes)
     absl::StrAppend(&text, text.empty() ? "" : ",", node.value() + 1);
   return text;
+}
+
+std::string NamedNumbers(NodeSet nodes) {
+  return absl::StrCat(nodes.size() == 1 ? "node " : "nodes ", NumbersOf(nodes));
 }
 
 Grant ReadGrantText(const std::vector<absl::string_view>& words) {

@@ -73,7 +73,9 @@ struct ClusterListing : membership::Listing {
   std::string text;
   uint64_t cluster_id = 0;
   std::string admin_key;  // That of the node that was asked.
+  std::string change;     // The pending reconfiguration, in words.
 };
+absl::string_view NameOf(membership::Listed::State state);
 std::string MembersText(const NodeConfig& config,
                         const membership::MembersView& view);
 // Its first line, and those of the members.
@@ -87,6 +89,8 @@ std::string WithAddressesOf(const membership::Listing& located,
 
 // "5,6": the numbers that an operator sees.
 std::string NumbersOf(NodeSet nodes);
+// "node 5", or "nodes 5,6".
+std::string NamedNumbers(NodeSet nodes);
 // `nodes=5,6 quota=2147483648 prefix="jobs:"`. No word has a space.
 std::string GrantText(const Grant& grant);
 // From the words of that text, and any others.

@@ -133,6 +133,8 @@ TaskPtr Connection::Understand(CommandArguments arguments, bool has_memory) {
   }
   if (denial.empty() && context.backend != nullptr)
     denial = DenialByState(context.backend->replica(), arguments);
+  if (denial.empty() && context.backend != nullptr)
+    denial = DenialByScope(context.backend->replica().Scope(), arguments);
   if (denial.empty() && !client_.verified.ok() &&
       !CredentialsOf(arguments).has_value()) {
     denial = absl::StrCat("UNAVAILABLE ", client_.verified.status().message());

@@ -55,6 +55,8 @@ class Connection {
   }
   // The users are others now. False: it had signed in as one that there is no more.
   bool RenewUser();
+  // EXEC then does nothing of what is queued.
+  void SpoilTransaction() { client_.multi.Spoil(); }
   // What UserSource has found of the next request's password, or why it refuses another request.
   void NoteVerified(absl::StatusOr<std::string> hash) {
     client_.verified = std::move(hash);

@@ -79,6 +79,7 @@ class Server : public RespServer, public Session::Owner {
   absl::Status Start();
 
   void SetUsers(Users users) override;
+  void DropCheckedRequests() override;
   void SetTls(ClientTls tls) override { options_.tls = std::move(tls); }
   void OnReply(Reply reply) override;
   void DisconnectSubscribers() override;
@@ -268,6 +269,12 @@ void Server::SetUsers(Users users) {
   });
 }
 
+void Server::DropCheckedRequests() {
+  for (const auto& [id, session] : sessions_) {
+    if (!session->DropCheckedRequests()) active_.push_back(id);
+  }
+}
+
 void Server::DisconnectSubscribers() {
   std::vector<const Session*> subscribers;
   for (const auto& [id, session] : sessions_) {
@@ -289,6 +296,8 @@ void Server::OnReply(Reply reply) {
 }
 
 void Server::Publish(absl::string_view key, KeyEvent event) {
+  const ReadScope* const scope = backend_->replica().Scope();
+  if (scope != nullptr && !MayHearOf(scope->reader(), key)) return;
   const auto tell = [&](ClientId id, absl::string_view pattern,
                         absl::string_view channel, absl::string_view message) {
     const ClientState& client = *client_list_.Find(id);

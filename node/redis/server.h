@@ -150,6 +150,8 @@ class RespServer {
   // a client of a user that there is no more, or that has another password, is closed. So is one
   // that loses rights while it waits for more than a write.
   virtual void SetUsers(Users users) = 0;
+  // The node's ReadScope has shrunk. Clients that wait for a reply are closed.
+  virtual void DropCheckedRequests() = 0;
   // For new connections. Requires that there was one before.
   virtual void SetTls(ClientTls tls) = 0;
 

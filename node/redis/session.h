@@ -165,6 +165,12 @@ class Session : public FdHandler {
   }
   // See Connection. After false it is finished.
   bool RenewUser(bool was_open);
+  // Voids what was checked by an earlier ReadScope. After false it is finished.
+  bool DropCheckedRequests() {
+    connection_.SpoilTransaction();
+    broken_ |= !pipeline_.empty();
+    return !broken_;
+  }
   bool has_kept_rights() const { return has_kept_rights_; }
   const std::string& network() const { return *context_.network; }
   bool has_output() const { return !output_.empty(); }

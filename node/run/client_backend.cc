@@ -350,7 +350,30 @@ LiveStatus::Sources ClientBackend::StatusSources() const {
       .has_log = (mode.commands & kMayTransact) != 0,
       .replica =
           [this] { return local_.is_starting() ? nullptr : &local_.replica(); },
-      .awaits_first_grant = [this] { return members_.AwaitsFirstGrant(); }};
+      .awaits_first_grant = [this] { return members_.AwaitsFirstGrant(); },
+      .scope = [this] { return scope_.has_value() ? &*scope_ : nullptr; }};
+}
+
+bool ClientBackend::RefreshScope() {
+  const Replica& replica = local_.replica();
+  const Grants* const grants = replica.grants();
+  if (grants == nullptr || config_.read_all_keys()) return false;
+  const uint32_t number = replica.replicator().AppliedMembers()->number;
+  if (std::exchange(scope_configuration_, number) == number) return false;
+  const Grants::value_type* const grant =
+      GrantOf(*grants, replica.config().self);
+  scope_.reset();
+  if (grant == nullptr) {
+    // It serves only backups. Those are for the operator's users, and not for an application's.
+    if (!config_.application().empty() && !members_.AwaitsFirstGrant())
+      scope_.emplace(nullptr);
+    return false;
+  }
+  if (!grant->second.CoversAll()) scope_.emplace(grant);
+  const std::optional<ReadScope> before = std::exchange(admitted_by_, scope_);
+  return scope_.has_value() &&
+         (!before.has_value() ||
+          !KeepsRights(before->reader(), scope_->reader()));
 }
 
 Duration ClientBackend::ClockCorrection() const {
@@ -367,7 +390,8 @@ std::string ClientBackend::Nodes() const { return NodesText(reporter_.View()); }
 
 NodeView ClientBackend::StatusView(bool shows_keys) const {
   NodeView view = reporter_.View();
-  if (shows_keys && !status_.IsLoading() && status_.ServesData())
+  if (shows_keys && !status_.IsLoading() && status_.ServesData() &&
+      !scope_.has_value())
     view.keys_damaged = local_.damaged_keys().text();
   return view;
 }

@@ -15,6 +15,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -26,6 +27,7 @@
 #include "core/flow/admission.h"
 #include "core/flow/baseline.h"
 #include "core/read/live_status.h"
+#include "core/read/read_scope.h"
 #include "core/service/messages.h"
 #include "core/store/arrivals.h"
 #include "core/store/store.h"
@@ -83,6 +85,9 @@ class ClientBackend final : public Backend {
   const flow::Admission& admission() const { return admission_; }
   flow::Baseline& baseline() { return baseline_; }
   std::vector<Reply> TakeRefused() { return std::exchange(refused_, {}); }
+  // After each step of the replica. Returns whether requests under way may read keys that the
+  // node's grant no longer covers.
+  bool RefreshScope();
   // Whether a leader is known, a quorum is connected, and the disk responds.
   bool CanMakeProgress() const;
 
@@ -111,6 +116,9 @@ class ClientBackend final : public Backend {
   std::string Nodes() const override;
   std::string Status(bool shows_keys) const override;
   std::string StatusJson(bool shows_keys) const override;
+  std::string ProofAgainst(NodeId member) const override {
+    return reporter_.faults().ProofAgainst(member);
+  }
   absl::StatusOr<BackupPage> Backup(const StoreView& view, uint64_t session,
                                     BackupDetail detail) override {
     return backups_.NextPage(*view, session, detail);
@@ -174,6 +182,10 @@ class ClientBackend final : public Backend {
   Backups& backups_;
   const Reporter& reporter_;
   ClusterStats& stats_;
+  std::optional<uint32_t> scope_configuration_;
+  std::optional<ReadScope> scope_;
+  // The last one with a grant, by which requests may have been admitted. Unset: all keys.
+  std::optional<ReadScope> admitted_by_;
   const LiveStatus status_;
   flow::Admission admission_;
   flow::Baseline baseline_;

@@ -16,6 +16,7 @@
 #include "node/redis/server.h"
 #include "node/run/backups.h"
 #include "node/run/client_backend.h"
+#include "node/run/fault_record.h"
 #include "node/run/founding_markers.h"
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
@@ -98,12 +99,13 @@ class NodeComponentTest : public ::testing::Test,
   Peers peers_{config_, loop_.get(), &narrator_};
   MemberLinks members_{&config_, nullptr,     &local_,
                        &peers_,  loop_.get(), &narrator_};
+  FaultRecord faults_{config_, members_, loop_.get(), &narrator_};
   UnconfirmedTail tail_{local_, peers_};
   RequestGate request_gate_{local_, peers_, members_, tail_, &stats_};
   Backups backups_{config_,  local_, request_gate_, tail_,
                    members_, users_, *loop_,        &narrator_};
-  Reporter reporter_{
-      {config_, own_, local_, peers_, members_, request_gate_, tail_, stats_}};
+  Reporter reporter_{{config_, own_, local_, peers_, members_, faults_,
+                      request_gate_, tail_, stats_}};
   ClientBackend backend_{{config_, *loop_, local_, peers_, members_, users_,
                           request_gate_, backups_, reporter_, stats_}};
   std::unique_ptr<RespServer> redis_;

@@ -114,6 +114,13 @@ absl::Status LocalReplica::Load(const Start& start) {
     std::_Exit(1);  // In the middle of a step, whose effects are void.
   };
   core.value_log = opened->log.get();
+  if (!config_.audit_log().empty()) {
+    audit_log_ = std::make_unique<AuditLog>(config_);
+    core.write_sink = audit_log_.get();
+    // Only a log says which writes the file lacks.
+    if (has_records && (RowOf(core.mode).commands & kMayTransact) == 0)
+      audit_log_->NoteGap("restart");
+  }
   opened->log->SetOpenFilesMax(SegmentFilesMax(RaiseOpenFilesLimit()));
   opened->log->values().SetExit([exit](const absl::Status& why) {
     exit(absl::Status(why.code(),
@@ -248,6 +255,25 @@ void LocalReplica::Turn() {
       log.bytes() + log.free_bytes().value_or(0));
   memory().Turn();
   if (loop_.now() >= check_hazards_at_) LogHazards();
+  if (audit_log_ != nullptr) WatchAuditLog();
+}
+
+void LocalReplica::WatchAuditLog() {
+  audit_log_->SetDiskIsShort(disk().is_nearly_full());
+  const std::optional<absl::Status> news = audit_log_->TakeNews();
+  if (!news.has_value()) return;
+  if (news->ok())
+    return narrator_.Info("audit", "the audit log is being written again");
+  narrator_.Error("audit",
+                  absl::StrCat("the audit log cannot be written, and will have "
+                               "a gap unless you fix that soon: ",
+                               news->message()));
+}
+
+void LocalReplica::NoteStateTransfer() {
+  // With a log, the replica has told it.
+  if (audit_log_ != nullptr && !driver().HasLogOrder())
+    audit_log_->NoteGap("state transfer");
 }
 
 absl::Status LocalReplica::CheckEntryFormat() const {

@@ -34,6 +34,7 @@
 #include "net/tls/key_signer.h"
 #include "node/config/config.h"
 #include "node/log/sync_thread.h"
+#include "node/run/audit_log.h"
 #include "node/run/damaged_keys.h"
 #include "node/run/disk_watch.h"
 #include "node/run/driver.h"
@@ -119,6 +120,7 @@ class LocalReplica {
             was_short_) ||
            has_jumped;
   }
+  void NoteStateTransfer();
   // For DriverHost::StartSync.
   void StartSync();
   Duration sync_time() const { return sync_time_.fixed(); }
@@ -141,6 +143,7 @@ class LocalReplica {
   absl::Status OpenFounding(bool has_records);
   // Logs each of the Hazards when it begins, and again every ten minutes.
   void LogHazards();
+  void WatchAuditLog();
 
   template <typename T>
   static T& Loaded(const std::unique_ptr<T>& part) {
@@ -154,7 +157,8 @@ class LocalReplica {
   Sha256Digester digester_;
   std::unique_ptr<KeySigner> signer_;
   std::unique_ptr<NotingSigner> noting_signer_;  // The replica uses this one.
-  std::unique_ptr<FileRecorder> recorder_;       // Null unless it records.
+  std::unique_ptr<AuditLog> audit_log_;     // Null unless it is configured.
+  std::unique_ptr<FileRecorder> recorder_;  // Null unless it records.
   Arrivals arrivals_;
   LoadProgress progress_;
   std::unique_ptr<Directory> directory_;  // From Lock to Load.

@@ -142,7 +142,9 @@ absl::Status Node::Start(ClientListeners inherited) {
   tail_.NoteLogRead();
   key_events_.Reset(local_.replica().store());
   RefreshUsers();
+  backend_.RefreshScope();
   status = members_.Start();
+  if (status.ok()) faults_.Load();
   if (status.ok()) status = local_.BeginRecording();
   // Not earlier: others would wait at the port for an answer.
   if (status.ok())
@@ -567,6 +569,7 @@ void Node::OnTransit(NodeId peer, const InTransitNews& news) {
 void Node::OnVitals(NodeId peer, const Vitals& vitals) {
   if (members_.tracker().IsReplaced(peer)) return;
   local_.Hear(peer, members_.tracker().roster().at(peer).machine.key, vitals);
+  faults_.Hear(peer, vitals.accusations);
   backend_.baseline().NoteSyncTime(peer, vitals.sync_time);
   NotePeerWaiting(peer, vitals.founding == FoundingState::kWaiting);
   MaybeResumeReplica().IgnoreError();  // Run tries again, and reports it.
@@ -660,6 +663,10 @@ void Node::OnDelivered(const Delivery& delivery) {
 
 void Node::OnStepped(const Event& event, const Effects& effects) {
   LogVotes(local_.replica(), event, effects, narrator_);
+  // Before this step's replies and events leave.
+  if (!backend_.RefreshScope()) return;
+  clients_->DropCheckedRequests();
+  if (etcd_ != nullptr) etcd_->EndCheckedCalls();
 }
 
 void Node::OnApplied() {
@@ -700,6 +707,7 @@ void Node::OnRestored() {
   tail_.NoteProgress();
   RefreshUsers();
   backups_.NoteStateTransfer();
+  local_.NoteStateTransfer();
   if (etcd_ != nullptr) etcd_->service().OnStateTransfer();
   const uint64_t before =
       std::exchange(corrected_, local_.replica().scrub().corrected());
@@ -710,17 +718,13 @@ void Node::OnRestored() {
                                         "; check the memory of this machine"));
 }
 
-void Node::OnFault(const Fault& fault) { narrator_.Proven(fault); }
+void Node::OnFault(const Fault& fault) {
+  if (faults_.NoteFault(fault) && peers_.is_open()) peers_.links().TellVitals();
+}
 
 void Node::OnProof(NodeId accused, const Payload& proof) {
-  narrator_.Error(
-      "proof", absl::StrCat("node ", NumberOf(accused),
-                            " has equivocated (signed two conflicting logs); "
-                            "`distdb verify` checks the proof in ",
-                            ProofPath(config_.data_dir(), accused)));
-  if (!proofs_.has_value())
-    proofs_.emplace(config_.data_dir(), loop_.get(), &narrator_);
-  proofs_->Save(accused, proof);
+  if (faults_.NoteProof(accused, proof) && peers_.is_open())
+    peers_.links().TellVitals();
 }
 
 void Node::OnDisk(const std::string& why) {
@@ -769,6 +773,7 @@ void Node::FollowMembers() {
 
 Vitals Node::OwnVitals() const {
   Vitals vitals = local_.OwnVitals();
+  vitals.accusations = faults_.OwnAccusations();
   if (http_ != nullptr) vitals.http_url = http_->url();
   return vitals;
 }

@@ -51,6 +51,7 @@
 #include "node/run/certificate_watch.h"
 #include "node/run/client_backend.h"
 #include "node/run/driver.h"
+#include "node/run/fault_record.h"
 #include "node/run/http_port.h"
 #include "node/run/key_events.h"
 #include "node/run/leader_log.h"
@@ -59,7 +60,6 @@
 #include "node/run/node_options.h"
 #include "node/run/peers.h"
 #include "node/run/ports.h"
-#include "node/run/proof_file.h"
 #include "node/run/read_probe.h"
 #include "node/run/reporter.h"
 #include "node/run/request_gate.h"
@@ -180,12 +180,13 @@ class Node : private PeerObserver, private DriverHost {
   MemberLinks members_{&options_.config, std::move(options_.keys),
                        &local_,          &peers_,
                        loop_.get(),      &narrator_};
+  FaultRecord faults_{config_, members_, loop_.get(), &narrator_};
   UnconfirmedTail tail_{local_, peers_};
   RequestGate request_gate_{local_, peers_, members_, tail_, &stats_};
   Backups backups_{config_,  local_, request_gate_, tail_,
                    members_, users_, *loop_,        &narrator_};
-  Reporter reporter_{
-      {config_, own_, local_, peers_, members_, request_gate_, tail_, stats_}};
+  Reporter reporter_{{config_, own_, local_, peers_, members_, faults_,
+                      request_gate_, tail_, stats_}};
   ClientBackend backend_{{config_, *loop_, local_, peers_, members_, users_,
                           request_gate_, backups_, reporter_, stats_}};
   std::unique_ptr<ReadProbe> probe_;  // Null in modes without a leader.
@@ -201,7 +202,6 @@ class Node : private PeerObserver, private DriverHost {
   std::unique_ptr<ServiceManager> manager_;
   std::string greeting_;
   LeaderLog leader_log_;
-  std::optional<ProofFiles> proofs_;  // From the first proof on.
 
   uint64_t corrected_ = 0;  // Keys, as it was told.
   TimerId certificate_timer_;

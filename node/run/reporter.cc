@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -26,17 +27,6 @@
 
 namespace distdb {
 namespace {
-
-std::vector<FaultCount> FaultsProven(const Replica& replica) {
-  std::vector<FaultCount> faults;
-  for (const NodeId node : NodeSet::FirstN(replica.config().nodes)) {
-    for (const FaultKind kind : kAllFaultKinds) {
-      const uint64_t count = replica.evidence().Count(node, kind);
-      if (count > 0) faults.push_back({node, kind, count});
-    }
-  }
-  return faults;
-}
 
 std::string ClientAddressOf(const NodeConfig& config, NodeId node) {
   const Member* const member = FindMemberOrNull(config, node.value() + 1);
@@ -144,7 +134,7 @@ NodeView Reporter::View() const {
   if (const auto memory_bound = RowOf(view.mode).memory_bound) {
     view.memory_bytes_max = memory_bound(replica.config()).Total();
   }
-  view.faults = FaultsProven(replica);
+  AddFaults(view);
   view.fails_reads = probe_ != nullptr && !probe_->serves();
   view.lacks_views = replica.replicator().LacksViews();
   if (replica.grants() != nullptr) {
@@ -200,6 +190,26 @@ NodeView Reporter::View() const {
                  : lacking,
              now, view);
   return view;
+}
+
+void Reporter::AddFaults(NodeView& view) const {
+  const Replica& replica = local_.replica();
+  view.charges = faults_.Charges();
+  for (const NodeId node : NodeSet::FirstN(replica.config().nodes)) {
+    const auto charge = view.charges.find(node);
+    std::optional<FaultKind> recorded;
+    if (charge != view.charges.end() &&
+        charge->second.accusers.contains(view.self))
+      recorded = charge->second.accusers.at(view.self);
+    if (recorded.has_value() && !faults_.ProofAgainst(node).empty())
+      view.proofs.Insert(node);
+    for (const FaultKind kind : kAllFaultKinds) {
+      // The replica's counts begin anew with each start.
+      const uint64_t count = std::max<uint64_t>(
+          replica.evidence().Count(node, kind), kind == recorded ? 1 : 0);
+      if (count > 0) view.faults.push_back({node, kind, count});
+    }
+  }
 }
 
 void Reporter::AddMembers(NodeSet lacking, Time now, NodeView& view) const {

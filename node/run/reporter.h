@@ -14,6 +14,7 @@
 #include "node/etcd/api.h"
 #include "node/members/own_addresses.h"
 #include "node/redis/server.h"
+#include "node/run/fault_record.h"
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
 #include "node/run/peers.h"
@@ -37,6 +38,7 @@ class Reporter {
     const LocalReplica& local;
     const Peers& peers;
     const MemberLinks& members;
+    const FaultRecord& faults;
     const RequestGate& request_gate;
     const UnconfirmedTail& tail;
     const ClusterStats& stats;
@@ -47,6 +49,7 @@ class Reporter {
         local_(uses.local),
         peers_(uses.peers),
         members_(uses.members),
+        faults_(uses.faults),
         request_gate_(uses.request_gate),
         tail_(uses.tail),
         stats_(uses.stats) {}
@@ -69,9 +72,11 @@ class Reporter {
     bottleneck_.NoteLink(peer, is_congested);
   }
   NodeView View() const;
+  const FaultRecord& faults() const { return faults_; }
 
  private:
   NodeView ViewWhileLoading() const;
+  void AddFaults(NodeView& view) const;
   void AddMembers(NodeSet lacking, Time now, NodeView& view) const;
 
   const NodeConfig& config_;
@@ -79,6 +84,7 @@ class Reporter {
   const LocalReplica& local_;
   const Peers& peers_;
   const MemberLinks& members_;
+  const FaultRecord& faults_;
   const RequestGate& request_gate_;
   const UnconfirmedTail& tail_;
   const ClusterStats& stats_;

@@ -37,6 +37,7 @@ std::vector<Property> AllChecked() {
           kReadYourWrites,
           kEtcdWatches,
           kConvergence,
+          kNoFalseConviction,
           kLiveness,
           kCrash,
           kHang,

@@ -133,6 +133,7 @@ class World {
     operator_.CheckCertificates();
     if (plan_.mode == Mode::kBracha) AwaitConvergence();
     workload_.Check();
+    CheckAccusations();
     host_.Sleep(kMicrosecond);  // A violation ends the run here.
     if (plan_.audit != 0) AuditCluster(plan_, cluster_, reference_, story_);
     operator_.RunProcedures(/*has_healed=*/true);
@@ -142,6 +143,31 @@ class World {
       RestoreAndCheck(next_plan_, restore->dice, cluster_, reference_,
                       next_cluster_, story_);
     if (plan_.disk_check.has_value()) CheckDisks(*plan_.disk_check);
+  }
+
+  // A verdict is for good, so not even a lone false accusation may occur.
+  void CheckAccusations() {
+    const auto is_byzantine = [this](int id) {
+      return std::ranges::any_of(cluster_.all(), [id](const Node& each) {
+        return each.id == id && each.is_byzantine;
+      });
+    };
+    for (const Node& accuser : cluster_.all()) {
+      if (accuser.is_byzantine) continue;
+      const std::string output =
+          accuser.earlier_output +
+          (accuser.process == nullptr ? "" : accuser.process->output);
+      for (const Node& node : cluster_.all()) {
+        story_.Expect(
+            Property::kNoFalseConviction,
+            is_byzantine(node.id) ||
+                (!absl::StrContains(output,
+                                    node.name() + " is proven faulty") &&
+                 !absl::StrContains(output, node.name() + " is Byzantine")),
+            absl::StrCat(accuser.name(), " accuses ", node.name(),
+                         ", which is correct"));
+      }
+    }
   }
 
   void CheckDisks(const Action& check) {

@@ -92,6 +92,11 @@ void AddPeers(const NodeView& view, MetricsWriter& metrics) {
     metrics.Sample(SecondsOf(member.clock_offset),
                    absl::StrCat("node=\"", NumberOf(member.id), "\""));
   }
+  const NodeSet faulty = HealthOf(view).lying;
+  each("distdb_peer_faulty", MeaningOf("members.faulty"),
+       [faulty](const MemberView& member) {
+         return faulty.Contains(member.id) ? 1 : 0;
+       });
   each("distdb_peer_round_trip_seconds",
        "Last round-trip time to that node; 0: unknown.",
        [](const MemberView& member) { return SecondsOf(member.round_trip); });
@@ -357,8 +362,7 @@ std::string MetricsText(const NodeView& view, const ProcessUse& process) {
   return metrics.Finish();
 }
 
-std::string StatusJson(const NodeView& view) {
-  const std::string status = StatusText(view);
+std::string StatusJson(absl::string_view status, absl::string_view members) {
   const std::vector<absl::string_view> lines =
       absl::StrSplit(status, '\n', absl::SkipEmpty());
   JsonObject json("summary", lines.front());
@@ -374,8 +378,16 @@ std::string StatusJson(const NodeView& view) {
       json.Add(name, value);
     }
   }
+  json.Add("members", RawJson{members});
+  return json.Finish() + "\n";
+}
+
+std::string StatusJson(const NodeView& view) {
+  const NodeSet faulty = HealthOf(view).lying;
+  const std::vector<std::optional<uint64_t>> behind = InstancesBehind(view);
   JsonArray members;
-  for (const MemberView& member : view.members) {
+  for (size_t i = 0; i < view.members.size(); ++i) {
+    const MemberView& member = view.members[i];
     JsonObject each("node", NumberOf(member.id), "client_address",
                     member.client_address);
     each.Add("role", std::string(RoleOf(view, member)));
@@ -388,10 +400,13 @@ std::string StatusJson(const NodeView& view) {
     }
     each.Add("release", member.release);
     each.Add("clock_offset_seconds", SecondsOf(member.clock_offset));
+    each.Add("peer_address", member.peer_address, "faulty",
+             faulty.Contains(member.id), "suspected", member.suspected);
+    each.Add("round_trip_seconds", SecondsOf(member.round_trip),
+             "instances_behind", behind[i]);
     members.Add(std::move(each));
   }
-  json.Add("members", std::move(members));
-  return json.Finish() + "\n";
+  return StatusJson(StatusText(view), members.Finish());
 }
 
 std::string InstancesJson(const NodeView& view, Time now) {

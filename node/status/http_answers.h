@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "absl/strings/string_view.h"
 #include "core/types.h"
 #include "net/http/http_server.h"
 #include "node/status/status_text.h"
@@ -22,6 +23,8 @@ std::string MetricsText(const NodeView& view, const ProcessUse& process);
 
 // One object: `healthy`, `summary`, then what `distdb status` has, and `members`.
 std::string StatusJson(const NodeView& view);
+// The same of a StatusText, and a JSON array for its last field.
+std::string StatusJson(absl::string_view status, absl::string_view members);
 
 // The last instances, the newest at the end: for how long this node has known each,
 // and after how long it reached which phase.

@@ -46,12 +46,9 @@ StatusValue Writers(const NodeView& view) {
                               : "the nodes of these grants";
 }
 
-StatusValue ProvenFaulty(const NodeView& view) {
-  NodeSet faulty;
-  for (const FaultCount& fault : view.faults) faulty.Insert(fault.node);
-  if (faulty.empty()) return std::nullopt;
-  return absl::StrCat(faulty.size() == 1 ? "node " : "nodes ",
-                      NumbersOf(faulty));
+StatusValue Named(NodeSet nodes) {
+  if (nodes.empty()) return std::nullopt;
+  return NamedNumbers(nodes);
 }
 
 uint64_t FaultsProven(const NodeView& view) {
@@ -182,8 +179,21 @@ constexpr StatusField kFields[] = {
     {"grant_NAME",
      "Its nodes, quota and prefixes, and the bytes that it has used.", nullptr,
      InfoSection::kNone, Brief::kAlways},
-    {"proven_faulty", "The members that this node has proven to be Byzantine.",
-     &ProvenFaulty, InfoSection::kNone, Brief::kAlways},
+    {"proven_faulty",
+     "The Byzantine members: caught by this node, or by f + 1 voters.",
+     [](View view) { return Named(HealthOf(view).lying); }, InfoSection::kNone,
+     Brief::kAlways},
+    {"accusation_node_N", "Who has caught node N, and at what.", nullptr,
+     InfoSection::kNone, Brief::kAlways},
+    {"proofs", "This node has a proof that these have equivocated.",
+     [](View view) { return Named(view.proofs); }},
+    {"remedy_node_N", "With --dir: the command that replaces Byzantine node N.",
+     nullptr, InfoSection::kNone, Brief::kAlways},
+    {"claim_of_node_N",
+     "With --dir: the first line of node N, which reports something else.",
+     nullptr, InfoSection::kNone, Brief::kAlways},
+    {"no_answer", "With --dir: the members that the command has not reached.",
+     nullptr, InfoSection::kNone, Brief::kAlways},
     {"faults_proven", "Protocol violations that this node has proven.",
      [](View view) -> StatusValue { return FaultsProven(view); },
      InfoSection::kReplication, Brief::kUnlessZero},
@@ -426,6 +436,13 @@ constexpr StatusField kFields[] = {
     {"members", "Only in /status: the members, as seen from this node."},
     {"members.node", "The number of that node."},
     {"members.client_address", "Its client address."},
+    {"members.peer_address", "Its peer address."},
+    {"members.faulty", "Whether that node is proven to be Byzantine."},
+    {"members.suspected",
+     "Whether it has been silent for half the idle timeout."},
+    {"members.round_trip_seconds", "The last round trip to it; 0: unknown."},
+    {"members.instances_behind",
+     "Its replication lag in write batches; null if unknown."},
     {"members.up", "Whether that node is connected."},
     {"members.role",
      "voter, learner, observer, or endpoint: an observer with a grant."},

@@ -69,6 +69,7 @@ struct StatusField {
 // Of these there is one for each node and each kind of lie.
 inline constexpr absl::string_view kFaultsOfNodePrefix = "faults_node_";
 inline constexpr absl::string_view kFaultsOfNode = "faults_node_N_KIND";
+inline constexpr absl::string_view kAccusationOfNode = "accusation_node_N";
 // And of these one for each grant.
 inline constexpr absl::string_view kGrantPrefix = "grant_";
 inline constexpr absl::string_view kGrantField = "grant_NAME";

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -353,19 +354,22 @@ void AddMemory(const NodeView& view, const ProcessUse& process, Lines& lines) {
   lines.Add("maxmemory_policy", "noeviction");
 }
 
-// "faults_node_4_forged_send: 3".
 void AddFaults(const NodeView& view, Lines& lines) {
-  for (const FaultCount& fault : view.faults) {
-    std::string name = absl::AsciiStrToLower(FaultKindName(fault.kind));
-    std::replace(name.begin(), name.end(), ' ', '_');
-    lines.Add(
-        absl::StrCat(kFaultsOfNodePrefix, fault.node.value() + 1, "_", name),
-        fault.count);
+  for (const FaultCount& fault : view.faults)
+    lines.Add(FaultField(fault.node, fault.kind), fault.count);
+}
+
+void AddAccusations(const NodeView& view, Lines& lines) {
+  for (const auto& [node, charge] : view.charges) {
+    lines.Add(absl::StrCat("accusation_node_", node.value() + 1),
+              absl::StrCat(charge.has_verdict ? "" : kUnconfirmed,
+                           DescribeAccusers(charge.accusers)));
   }
 }
 
 void AddField(const StatusField& field, const NodeView& view, Lines& lines) {
   if (field.name == kFaultsOfNode) AddFaults(view, lines);
+  if (field.name == kAccusationOfNode) AddAccusations(view, lines);
   if (field.name == kGrantField && view.grants.has_value()) {
     for (const auto& [name, grant] : *view.grants)
       lines.Add(
@@ -507,8 +511,37 @@ Health HealthOf(const NodeView& view) {
     }
   }
   for (const FaultCount& fault : view.faults) health.lying.Insert(fault.node);
+  for (const auto& [node, charge] : view.charges) {
+    if (charge.has_verdict) health.lying.Insert(node);
+  }
   health.faults_max = RowOf(view.mode).faults_max(health.members.size());
   return health;
+}
+
+std::string FaultField(NodeId node, FaultKind kind) {
+  std::string name = absl::AsciiStrToLower(FaultKindName(kind));
+  std::replace(name.begin(), name.end(), ' ', '_');
+  return absl::StrCat(kFaultsOfNodePrefix, node.value() + 1, "_", name);
+}
+
+std::string DescribeAccusers(const std::map<NodeId, FaultKind>& accusers) {
+  if (accusers.empty()) return "by members that have left";
+  NodeSet nodes;
+  std::map<FaultKind, int> counts;
+  for (const auto& [node, kind] : accusers) {
+    nodes.Insert(node);
+    ++counts[kind];
+  }
+  const auto most = std::ranges::max_element(
+      counts, {}, [](const auto& each) { return each.second; });
+  return absl::StrCat("by ", NamedNumbers(nodes), ": it ",
+                      DescribeFaultKind(most->first));
+}
+
+std::string DescribeFaulty(NodeId node) {
+  return absl::StrCat("node ", node.value() + 1,
+                      " is Byzantine: run `distdb members replace ",
+                      node.value() + 1, "`");
 }
 
 std::string NodesUp(const Health& health) {
@@ -535,6 +568,7 @@ std::vector<std::optional<uint64_t>> InstancesBehind(const NodeView& view) {
 std::string NodesText(const NodeView& view) {
   std::string text;
   const std::vector<std::optional<uint64_t>> behind = InstancesBehind(view);
+  const NodeSet faulty = HealthOf(view).lying;
   size_t place = 0;
   for (const MemberView& member : view.members) {
     absl::StrAppend(&text, member.id.value() + 1, " ",
@@ -571,7 +605,7 @@ std::string NodesText(const NodeView& view) {
                     : member.listens ? " listens=yes"
                                      : "",
                     Leads(view, member), ReleaseOf(member), Clock(member),
-                    "\n");
+                    faulty.Contains(member.id) ? " faulty=yes" : "", "\n");
   }
   return text;
 }
@@ -627,7 +661,7 @@ bool IsHealthy(const NodeView& view) {
   return health.WritesGoOn() && !KnowsNoLeader(view) &&
          !HaveTooManyFailed(view, health) && health.Idle().empty() &&
          !IsMemoryFull(view) && view.keys_corrected == 0 &&
-         view.log_damaged == 0 && view.faults.empty() &&
+         view.log_damaged == 0 && health.lying.empty() &&
          view.hazards.last_copy.empty() && view.hazards.old_format.empty();
 }
 
@@ -641,6 +675,8 @@ std::string StatusText(const NodeView& view) {
   Lines lines(": ", "\n");
   for (const StatusField& field : StatusFields()) AddField(field, view, lines);
   std::string alarms;
+  for (const NodeId node : HealthOf(view).lying)
+    absl::StrAppend(&alarms, "; ", DescribeFaulty(node));
   if (view.is_half_restored) alarms += "; a restore has not finished";
   if (view.fails_reads && HealthOf(view).WritesGoOn() && !KnowsNoLeader(view) &&
       !view.Own().is_filling)

@@ -17,6 +17,7 @@
 #include "core/config.h"
 #include "core/fault.h"
 #include "core/grants.h"
+#include "core/membership/accusations.h"
 #include "core/membership/founding.h"
 #include "core/node_set.h"
 #include "core/replica/health.h"
@@ -141,7 +142,9 @@ struct NodeView {
   uint64_t memory_used = 0;
   uint64_t memory_max = 0;
   std::optional<MemoryOf> memory_tightest;
-  std::vector<FaultCount> faults;        // Those that there were.
+  std::vector<FaultCount> faults;  // That this node has caught.
+  std::map<NodeId, membership::Charge> charges;
+  NodeSet proofs;  // It has a proof that these have equivocated.
   std::optional<Leadership> leadership;  // In modes that have a leader.
   // Of etcd's Auth API, in modes with a log.
   std::optional<size_t> replicated_users;
@@ -200,6 +203,15 @@ struct NodeView {
 
 Health HealthOf(const NodeView& view);
 
+// The field that counts such faults: "faults_node_4_forged_send".
+std::string FaultField(NodeId node, FaultKind kind);
+// "by nodes 2,3: it sent a malformed message".
+std::string DescribeAccusers(const std::map<NodeId, FaultKind>& accusers);
+// Before that, unless there is a verdict.
+inline constexpr char kUnconfirmed[] = "unconfirmed, ";
+// "node 1 is Byzantine: run `distdb members replace 1`".
+std::string DescribeFaulty(NodeId node);
+
 // "4 of 4 nodes up, 1 with a full disk, 1 with a disk that hangs".
 std::string NodesUp(const Health& health);
 
@@ -221,7 +233,7 @@ std::vector<std::optional<uint64_t>> InstancesBehind(const NodeView& view);
 // A member that is getting from others what it lacks has `filling=yes` at the
 // end, and this node itself how far it is: `filling=35%`. Behind that, `leads=yes` marks
 // the leader, and `release` says what a member runs. One whose
-// clock is wrong has `clock=+3600.0s`.
+// clock is wrong has `clock=+3600.0s`, and one that is proven to be Byzantine `faulty=yes`.
 std::string NodesText(const NodeView& view);
 
 // Why a node waits for `missing` of these nodes, and the remedy.

@@ -1,6 +1,5 @@
 #include "node/tell/logger.h"
 
-#include <signal.h>
 #include <spdlog/details/null_mutex.h>
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
@@ -17,7 +16,6 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 #include <utility>
 #include <variant>
 
@@ -29,6 +27,7 @@
 #include "core/types.h"
 #include "net/codec/json.h"
 #include "net/token_bucket.h"
+#include "node/tell/background_thread.h"
 #include "node/tell/journal.h"
 
 namespace distdb {
@@ -75,13 +74,7 @@ std::string PatternOf(LogFormat format, NodeId self) {
 class ErrorSink : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
  public:
   ErrorSink() {
-    // The thread inherits the mask, and so takes no signal that is meant for the event loop.
-    sigset_t all;
-    sigset_t before;
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, &before);
-    std::thread([queue = queue_] { Drain(*queue); }).detach();
-    pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    StartBackgroundThread([queue = queue_] { Drain(*queue); });
   }
   ~ErrorSink() override {
     std::unique_lock lock(queue_->mutex);
@@ -162,7 +155,10 @@ absl::StatusOr<LogFormat> ParseLogFormat(absl::string_view text) {
       "--log_format=", text, " is not a log format; use text or json"));
 }
 
-Logger::Limit::Limit() : lines(kLinesAtOnce, kSecond / kLinesPerSecond) {}
+Logger::Limit::Limit(bool is_about_peer)
+    : lines(is_about_peer
+                ? TokenBucket(kPeerLinesAtOnce, kPeerLineInterval)
+                : TokenBucket(kLinesAtOnce, kSecond / kLinesPerSecond)) {}
 
 Logger::Logger(NodeId self, LogLevel level, LogFormat format, Clock clock)
     : self_(self), level_(level), format_(format), clock_(clock) {
@@ -181,7 +177,11 @@ void Logger::Log(LogLevel level, absl::string_view event,
                  absl::string_view text,
                  std::initializer_list<LogField> fields) {
   if (!Tells(level)) return;
-  Limit& limit = limits_[event];
+  uint64_t peer = 0;
+  for (const LogField& field : fields) {
+    if (field.name == "peer") peer = std::get<uint64_t>(field.value);
+  }
+  Limit& limit = limits_.try_emplace({event, peer}, peer != 0).first->second;
   const auto& sink = static_cast<const ErrorSink&>(*lines_->sinks().front());
   if (!sink.HasRoom() || !limit.lines.Take(clock_())) {
     ++limit.left_out;

@@ -9,7 +9,10 @@
 //
 // Of one event at most kLinesAtOnce are told at once and kLinesPerSecond on
 // average; the next that is told says how many were left out. So are those that
-// find 64 KiB unwritten. A thread writes the lines, and a node waits at most 100 ms for it.
+// find 64 KiB unwritten. A Byzantine node can cause the lines that have it in their field "peer",
+// so these have a much lower limit, for each peer.
+//
+// A thread writes the lines, and a node waits at most 100 ms for it.
 //
 // Not thread-safe.
 
@@ -21,6 +24,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <variant>
 
 #include "absl/status/statusor.h"
@@ -40,6 +44,8 @@ enum class LogFormat : uint8_t { kText, kJson };
 
 inline constexpr int kLinesAtOnce = 500;
 inline constexpr int kLinesPerSecond = 500;
+inline constexpr int kPeerLinesAtOnce = 20;
+inline constexpr Duration kPeerLineInterval = 60 * kSecond;
 
 // "error", "info" or "debug"; "text" or "json". InvalidArgument otherwise, with
 // what may be given.
@@ -69,7 +75,7 @@ class Logger {
 
  private:
   struct Limit {
-    Limit();
+    explicit Limit(bool is_about_peer);
 
     TokenBucket lines;
     uint64_t left_out = 0;
@@ -79,7 +85,8 @@ class Logger {
   LogLevel level_;
   LogFormat format_;
   Clock clock_;
-  std::map<absl::string_view, Limit> limits_;  // By event.
+  // By event and peer, which is 0 without one.
+  std::map<std::pair<absl::string_view, uint64_t>, Limit> limits_;
   std::unique_ptr<spdlog::logger> lines_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -13,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "core/digest.h"
 #include "core/effects.h"
+#include "core/etcd/apply.h"
 #include "core/fault.h"
 #include "core/message.h"
 #include "core/store/batch.h"
@@ -32,6 +34,42 @@ constexpr absl::string_view kDelivering = "delivering";
 
 std::string InstanceName(const InstanceId& instance) {
   return FormatToken({instance.origin, instance.seq});
+}
+
+// Names the keys that an etcd request may write, in all of its branches.
+struct EtcdChanges {
+  void operator()(const etcd::Put& put) { Add("put", put.key); }
+  void operator()(const etcd::DeleteRange& range) {
+    const etcd::KeyRange& keys = range.keys;
+    Add("delete", keys.key);
+    if (!keys.IsOne())
+      changes.back() +=
+          keys.IsOpen() ? " and up" : " to " + Printable(keys.end);
+  }
+  void operator()(const etcd::Txn& txn) {
+    for (const etcd::Operation& each : txn.success) std::visit(*this, each.is);
+    for (const etcd::Operation& each : txn.failure) std::visit(*this, each.is);
+  }
+  void operator()(const etcd::Restricted& request) {
+    std::visit(*this, request.is);
+  }
+  void operator()(const auto& /*names_no_keys*/) {}
+
+  void Add(absl::string_view verb, absl::string_view key) {
+    changes.push_back(absl::StrCat(verb, " ", Printable(key)));
+  }
+
+  std::vector<std::string>& changes;
+};
+
+void AddChanges(const OperationView& operation,
+                std::vector<std::string>& changes) {
+  const size_t before = changes.size();
+  if (operation.kind != OperationKind::kEtcd)
+    return EtcdChanges{changes}.Add("transact", operation.key);
+  if (etcd::Request request; etcd::DecodeInPlace(operation.value, request))
+    std::visit(EtcdChanges{changes}, request);
+  if (changes.size() == before) changes.emplace_back("etcd request");
 }
 
 }  // namespace
@@ -100,8 +138,8 @@ void Narrator::SetDebug(bool debug) {
   if (!debug) logger_.set_level(usual_level_);
 }
 
-void Narrator::Proven(const Fault& fault) {
-  if (!proven_.insert({fault.node, fault.kind}).second) return;
+void Narrator::Proven(const Fault& fault, const std::string& key) {
+  if (!proven_.insert({fault.node, key, fault.kind}).second) return;
   logger_.Log(LogLevel::kError, "proven_faulty", DescribeFault(fault),
               {{"peer", uint64_t{fault.node.value()} + 1},
                {"kind", FaultKindName(fault.kind)}});
@@ -142,13 +180,12 @@ std::string DescribeDelivery(const Delivery& delivery) {
     changes.push_back(
         absl::StrCat(puts ? "put " : "delete ", Printable(mutation.key)));
   }
+  size_t count = batch->mutations.size() - changes.size();
   for (const BatchView::Transaction& each : batch->transactions) {
-    if (changes.size() == kMutationsShown) break;
-    if (each.operations.empty()) continue;
-    changes.push_back(
-        absl::StrCat("transact ", Printable(each.operations.front().key)));
+    if (!each.operations.empty()) AddChanges(each.operations.front(), changes);
   }
-  const size_t count = batch->mutations.size() + batch->transactions.size();
+  count += changes.size();
+  changes.resize(std::min(changes.size(), kMutationsShown));
   absl::StrAppend(&line, " ", absl::StrJoin(changes, ", "));
   if (count > changes.size()) {
     absl::StrAppend(&line, " and ", count - changes.size(), " more");
@@ -159,11 +196,8 @@ std::string DescribeDelivery(const Delivery& delivery) {
 }
 
 std::string DescribeFault(const Fault& fault) {
-  return absl::StrCat("node ", fault.node.value() + 1,
-                      " is proven faulty: ", FaultKindName(fault.kind), " in ",
-                      InstanceName(fault.instance),
-                      " digest=", ShortHex(fault.first), ",",
-                      ShortHex(fault.second));
+  return absl::StrCat("node ", fault.node.value() + 1, " is proven faulty: it ",
+                      DescribeFaultKind(fault.kind));
 }
 
 }  // namespace distdb

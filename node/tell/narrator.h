@@ -14,7 +14,7 @@
 #include <initializer_list>
 #include <set>
 #include <string>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -61,8 +61,8 @@ class Narrator {
              absl::string_view what);
   void Sent(const Envelope& envelope);
   void Delivered(const Delivery& delivery);
-  // Once per node and kind: a liar must not fill the log. `status` counts all.
-  void Proven(const Fault& fault);
+  // Once per machine and kind: a liar must not fill the log. `status` counts all.
+  void Proven(const Fault& fault, const std::string& key = "");
 
  private:
   bool TellsPhase(absl::string_view phase) const;
@@ -70,7 +70,7 @@ class Narrator {
   Logger logger_;
   LogLevel usual_level_;
   LogPhases phases_;
-  std::set<std::pair<NodeId, FaultKind>> proven_;
+  std::set<std::tuple<NodeId, std::string, FaultKind>> proven_;
 };
 
 // The lines, without what the logger adds.

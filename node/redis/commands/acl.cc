@@ -3,15 +3,20 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "core/etcd/undo.h"
+#include "core/key_prefix.h"
+#include "core/store/glob.h"
 #include "core/store/restore_state.h"
 #include "node/redis/commands/commands.h"
 
@@ -109,7 +114,54 @@ bool MayTouchAll(const User& user, uint8_t rights, const CommandEntry& command,
   });
 }
 
+// What all keys begin with that a command may read without naming them.
+std::optional<std::string> PrefixReadBy(absl::string_view name,
+                                        const CommandArguments& arguments) {
+  if (name == "distdb.backup" || name == "randomkey") return "";
+  if (arguments.size() < 2) return std::nullopt;
+  if (name == "distdb.list" || name == "distdb.undo") return arguments[1];
+  if (name == "keys") return GlobPrefix(arguments[1]);
+  if (name != "scan") return std::nullopt;
+  std::string prefix;
+  for (size_t i = 2; i + 1 < arguments.size(); i += 2) {
+    if (absl::EqualsIgnoreCase(arguments[i], "match"))
+      prefix = GlobPrefix(arguments[i + 1]);
+  }
+  return prefix;
+}
+
+bool IsInScope(const User& reader, const CommandEntry& command,
+               const CommandArguments& arguments) {
+  const auto may_read = [&](absl::string_view key) {
+    return MayAccess(&reader, kRightToRead, key);
+  };
+  if (const auto prefix = PrefixReadBy(command.name, arguments)) {
+    const std::string end = EndOfPrefix(*prefix);
+    return MayAccess(&reader, kRightToRead, *prefix,
+                     end.empty() ? absl::string_view("\0", 1) : end);
+  }
+  // A pattern, or a channel of events, gets the keys that are in the scope.
+  if (command.name == "subscribe") {
+    return std::ranges::all_of(arguments, [&](absl::string_view channel) {
+      return !absl::ConsumePrefix(&channel, "__keyspace@0__:") ||
+             may_read(channel);
+    });
+  }
+  // Also of a write: in a script it would show what the key holds.
+  return std::ranges::all_of(KeysOf(command, arguments), may_read);
+}
+
 }  // namespace
+
+std::string DenialByScope(const ReadScope* scope,
+                          const CommandArguments& arguments) {
+  if (scope == nullptr) return "";
+  const CommandEntry* const command =
+      FindCommand(absl::AsciiStrToLower(arguments[0]));
+  if (command == nullptr || IsInScope(scope->reader(), *command, arguments))
+    return "";
+  return absl::StrCat("NOPERM ", scope->refusal().message());
+}
 
 bool MayHearOf(const User& user, absl::string_view key) {
   return MayAccess(&user, kRightToRead, key);

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "core/node_set.h"
 #include "core/store/glob.h"
 #include "core/types.h"
 #include "net/resp/reply_writer.h"
@@ -260,6 +261,15 @@ TaskPtr ParseBackup(CommandArguments& arguments,
 
 TaskPtr ParseStatus(CommandArguments& arguments,
                     const CommandContext& context) {
+  if (arguments.size() == 3) {
+    uint32_t id = 0;
+    if (!absl::EqualsIgnoreCase(arguments[1], "proof") ||
+        !absl::SimpleAtoi(arguments[2], &id) || id == 0 || id > kNodesMax)
+      return MakeSyntaxError();
+    return MakeLookup([id, backend = context.backend](std::string& reply) {
+      AppendBulk(backend->ProofAgainst(NodeId(id - 1)), reply);
+    });
+  }
   const bool as_json = arguments.size() == 2;
   if (as_json && !absl::EqualsIgnoreCase(arguments[1], "json")) {
     return MakeSyntaxError();

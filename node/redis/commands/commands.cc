@@ -69,7 +69,7 @@ constexpr CommandEntry kCommands[] = {
      kOfKeys, kTransacts},
     {"distdb.retention", 1, 5, "write", kNone, ParseRetention, kOfKeys,
      kTransacts},
-    {"distdb.status", 1, 2, "readonly", kNone, ParseStatus, kOfProcess},
+    {"distdb.status", 1, 3, "readonly", kNone, ParseStatus, kOfProcess},
     {"distdb.undo", 6, 7, "write denyoom", kNone, ParseUndo, kOfKeys,
      kTransacts},
     {"echo", 2, 2, "fast", kNone, ParseEcho, kOfProcess},

@@ -85,6 +85,11 @@ std::string CallsInSpace::Call(std::vector<std::string> arguments) {
     const std::string denial = Denial(user_, arguments);
     if (!denial.empty()) return Error(denial);
   }
+  if (context_.backend != nullptr) {
+    const std::string denial =
+        DenialByScope(context_.backend->replica().Scope(), arguments);
+    if (!denial.empty()) return Error(denial);
+  }
   const TaskPtr task = ParseCommand(std::move(arguments), context_);
   std::vector<PartRequest> requests;
   task->AskAtOnce();  // As in a transaction.
