@@ -84,7 +84,8 @@ class Documents(unittest.TestCase):
                 self.assertEqual(list(missing_paths(document, ROOT)), [])
 
     def test_tables_of_kinds_are_those_of_the_code(self) -> None:
-        records = re.findall(r'X\(k\w+, +(\d+), "(\w+)"', (ROOT / 'core/record.h').read_text())
+        records = re.findall(r'X\(k\w+, +(\d+), "(\w+)"',
+                             (ROOT / 'core/protocol/record.h').read_text())
         self.assertEqual(kinds('core/log/README.md', 'name'),
                          [(int(number), name) for number, name in records])
         entries = between('core/recording/recording_format.h', 'enum class RecordingEntry', '};')

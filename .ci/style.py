@@ -26,13 +26,19 @@ WHOLE_NODE = 'node/sim/'
 
 # The wings of a folder, from the ground up: none includes from one that stands behind it here.
 WINGS = {
-    'core': ('store', 'etcd', 'apply', 'replica', 'read', 'membership', 'epoch'),
-    'node': ('api', 'log', 'config', 'tell', 'backup', 'etcd', 'redis', 'members', 'status',
+    'core': ('base', 'client', 'protocol', 'driver', 'log', 'store', 'etcd', 'apply', 'snapshot',
+             'consensus', 'bracha', 'broadcast', 'raft', 'ordered', 'transfer', 'replica', 'space',
+             'read', 'membership', 'epoch', 'service', 'flow', 'recording', 'linearizability'),
+    'node': ('api', 'wal', 'config', 'logging', 'backup', 'etcd', 'redis', 'members', 'status',
              'run', 'salvage', 'command', 'demo', 'sim'),
     'sim': ('choice', 'mutants', 'observe', 'plan', 'adversary', 'checkers', 'schedules', 'world',
             'host', 'external', 'run', 'narration', 'trace', 'viewer', 'scenario', 'explore', 'shrink',
             'recording', 'campaign', 'command'),
 }
+
+# The files at the top of core: what a protocol implements, and what its drivers see.
+CONTRACT = ('client_model', 'config', 'effects', 'event', 'journal', 'modes', 'numbers',
+            'payload_layout', 'replica', 'replicator')
 
 # Wings that stand side by side: neither includes the other.
 SIDE_BY_SIDE = {'node/etcd', 'node/redis'}
@@ -186,6 +192,14 @@ def wings(file):
             yield number, f'{top}/{here} may not include {header}, which builds on it'
 
 
+def core_is_in_folders(file):
+    if file.top != 'core' or not file.is_cc or is_test(file.path):
+        return
+    here = file.path.split('/')[1]
+    if here not in WINGS['core'] and here.split('.')[0] not in CONTRACT:
+        yield 1, 'the top of core has only the CONTRACT; use a folder of WINGS in .ci/style.py'
+
+
 def protocols_keep_to_themselves(file):
     if file.top not in FOLDERS or not file.is_cc or is_test(file.path):
         return
@@ -280,9 +294,10 @@ def sizes(file):
             yield line, f'{kind} {name}: {size} lines, more than {SIZE_LIMIT[kind]}'
 
 
-RULES = (core_is_pure, core_iterates_in_order, layers, wings, protocols_keep_to_themselves,
-         old_formats_stay_behind_one_header, no_public_visibility, front_ends_use_the_read_gate,
-         header_guard, in_a_target, unlinted_files_exist, words, layout, sizes)
+RULES = (core_is_pure, core_iterates_in_order, layers, wings, core_is_in_folders,
+         protocols_keep_to_themselves, old_formats_stay_behind_one_header, no_public_visibility,
+         front_ends_use_the_read_gate, header_guard, in_a_target, unlinted_files_exist, words,
+         layout, sizes)
 
 # --- Sizes ---
 

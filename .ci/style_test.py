@@ -51,7 +51,7 @@ class CoreIsPure(unittest.TestCase):
             self.assertEqual(broken(style.core_is_pure, path, '#include <fstream>\n'), [])
 
     def test_only_a_failed_check_prints(self):
-        self.assertEqual(broken(style.core_is_pure, 'core/check.cc', 'fprintf(stderr);\n'), [])
+        self.assertEqual(broken(style.core_is_pure, 'core/base/check.cc', 'fprintf(stderr);\n'), [])
         self.assertEqual(broken(style.core_is_pure, 'core/a.cc', 'fprintf(stderr);\n'), [1])
 
 
@@ -83,6 +83,14 @@ class Layers(unittest.TestCase):
                              ('node/a.h', 'net/a.h'), ('sim/a.h', 'core/a.h'),
                              ('sim/a.h', 'net/codec/a.h'), ('net/a.h', 'net/if.h')):
             self.assertEqual(broken(style.layers, path, f'#include "{header}"\n'), [], path)
+
+    def test_core_is_in_folders(self):
+        for path in ('core/helper.h', 'core/misc/a.cc'):
+            self.assertEqual(broken(style.core_is_in_folders, path, ''), [1], path)
+        for path in ('core/event.h', 'core/replica.cc', 'core/base/a.h', 'core/a_test.cc'):
+            self.assertEqual(broken(style.core_is_in_folders, path, ''), [], path)
+        up = '#include "core/protocol/message.h"\n'
+        self.assertEqual(broken(style.wings, 'core/base/a.h', up), [1])
 
     def test_wings(self):
         up = '#include "sim/world/b.h"\n'

@@ -4,9 +4,9 @@
 #include <initializer_list>
 
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
-#include "core/memory_use.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/client/command.h"
+#include "core/protocol/memory_use.h"
 #include "core/store/batch.h"
 
 namespace distdb {

@@ -12,16 +12,16 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/rare_event.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
 #include "core/bracha/settings.h"
-#include "core/command.h"
-#include "core/digest.h"
-#include "core/entry_format.h"
-#include "core/node_set.h"
+#include "core/client/command.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/signer.h"
 #include "core/raft/settings.h"
-#include "core/rare_event.h"
-#include "core/signer.h"
-#include "core/types.h"
-#include "core/value.h"
 
 namespace distdb {
 

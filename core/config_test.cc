@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "core/base/digest.h"
 #include "core/bracha/memory_bound.h"
-#include "core/digest.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

@@ -10,7 +10,7 @@
 //   send, replies           may leave at once
 //   send_after_persist      leave only when the records of this step *and of
 //                           all earlier steps* are on disk, also when this step
-//                           has none of its own (core/held_back.h)
+//                           has none of its own (core/driver/held_back.h)
 //   load                    read these records back: Loaded or LoadFailed
 //                           answers each
 //   proposed                the clients' writes whose replication began in this
@@ -57,15 +57,15 @@
 #include <utility>
 #include <vector>
 
-#include "core/command.h"
-#include "core/digest.h"
-#include "core/fault.h"
-#include "core/members.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
+#include "core/protocol/fault.h"
+#include "core/protocol/members.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

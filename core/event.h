@@ -27,13 +27,13 @@
 #include <variant>
 #include <vector>
 
-#include "core/account.h"
-#include "core/command.h"
-#include "core/members.h"
-#include "core/message.h"
-#include "core/record.h"
-#include "core/state_marks.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/client/account.h"
+#include "core/client/command.h"
+#include "core/protocol/members.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
+#include "core/protocol/state_marks.h"
 
 namespace distdb {
 

@@ -3,7 +3,7 @@
 #include <cstddef>
 
 #include "core/effects.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

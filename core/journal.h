@@ -27,10 +27,10 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "core/base/fifo.h"
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/fifo.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

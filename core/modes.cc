@@ -5,11 +5,11 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "core/bracha/engine.h"
 #include "core/bracha/memory_bound.h"
 #include "core/bracha/quorum.h"
 #include "core/broadcast/broadcast.h"
-#include "core/check.h"
 #include "core/ordered/engine.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/quorums.h"

@@ -30,13 +30,13 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "core/client/command.h"
 #include "core/client_model.h"
-#include "core/command.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/memory_use.h"
-#include "core/message.h"
-#include "core/record.h"
+#include "core/protocol/memory_use.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "core/replicator.h"
 
 namespace distdb {

@@ -7,9 +7,9 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/fault.h"
-#include "core/message.h"
-#include "core/record.h"
+#include "core/protocol/fault.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

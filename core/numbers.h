@@ -31,8 +31,8 @@
 #include <type_traits>
 
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/little_endian.h"
+#include "core/base/digest.h"
+#include "core/base/little_endian.h"
 
 namespace distdb {
 

@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
-#include "core/digest.h"
-#include "core/message.h"
+#include "core/base/digest.h"
+#include "core/protocol/message.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

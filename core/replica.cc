@@ -6,16 +6,16 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "core/answer.h"
 #include "core/apply/permits.h"
-#include "core/fields.h"
-#include "core/hello.h"
+#include "core/base/fields.h"
+#include "core/client/answer.h"
+#include "core/protocol/hello.h"
+#include "core/protocol/value_fields.h"
 #include "core/replica/calls.h"
 #include "core/snapshot/snapshot.h"
 #include "core/store/entries_codec.h"
 #include "core/transfer/recovery.h"
 #include "core/transfer/rollbacks.h"
-#include "core/value_fields.h"
 
 namespace distdb {
 namespace {

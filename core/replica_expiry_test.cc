@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/hello.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/protocol/hello.h"
 #include "core/replica.h"
 #include "core/store/store.h"
 #include "core/testing/cluster.h"

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb {
 

@@ -1,6 +1,6 @@
 #include "net/token_bucket.h"
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

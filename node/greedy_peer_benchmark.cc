@@ -11,8 +11,8 @@
 
 #include "absl/status/statusor.h"
 #include "benchmark/benchmark.h"
-#include "core/check.h"
-#include "core/types.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 #include "node/command/database_client.h"
 #include "node/config/cluster_files.h"

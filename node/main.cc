@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/version.h"
+#include "core/base/version.h"
 #include "node/command/backup_command.h"
 #include "node/command/client_commands.h"
 #include "node/command/command_line.h"

@@ -1,6 +1,6 @@
 #!/bin/bash
 # The node has none of the planted bugs of sim/mutants and none of the rare-event points of
-# core/rare_event.h.
+# core/base/rare_event.h.
 set -euo pipefail
 distdb=$1
 rare_events=$2

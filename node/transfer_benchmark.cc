@@ -8,12 +8,12 @@
 #include <string>
 
 #include "benchmark/benchmark.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/store/batch.h"
 #include "core/store/store.h"
 #include "core/testing/cluster.h"
 #include "core/transfer/range.h"
-#include "core/types.h"
 #include "net/codec/sha256.h"
 
 namespace distdb {

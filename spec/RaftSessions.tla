@@ -2,7 +2,7 @@
 (*************************************************************************)
 (* How a write of an origin gets into the log of mode raft once, and in  *)
 (* its order, although it is handed to one leader after the other: the   *)
-(* rules of core/sequence/log.h and proposal_queue.h.                    *)
+(* rules of core/consensus/log.h and proposal_queue.h.                    *)
 (*                                                                       *)
 (* What Raft guarantees is taken for granted. Two nodes hold a log each, *)
 (* and either may lead at any time, also both; what both have is         *)

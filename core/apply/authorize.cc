@@ -4,11 +4,11 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/string_view.h"
+#include "core/client/transaction.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/permissions.h"
 #include "core/store/restore_state.h"
 #include "core/store/user.h"
-#include "core/transaction.h"
 
 namespace distdb {
 namespace {

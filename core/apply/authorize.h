@@ -7,8 +7,8 @@
 #define DISTDB_CORE_APPLY_AUTHORIZE_H_
 
 #include "absl/status/status.h"
-#include "core/account.h"
-#include "core/command.h"
+#include "core/client/account.h"
+#include "core/client/command.h"
 #include "core/store/auth_table.h"
 #include "core/store/batch.h"
 #include "core/store/transaction_codec.h"

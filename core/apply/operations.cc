@@ -9,7 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/apply/quotas.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/permissions.h"
 #include "core/store/decimal.h"

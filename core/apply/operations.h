@@ -2,7 +2,7 @@
 //
 // A function of the store, the log's time and the operation alone, the same on
 // every compiler and machine. Names and errors are those of Redis' commands
-// (core/transaction.h).
+// (core/client/transaction.h).
 
 #ifndef DISTDB_CORE_APPLY_OPERATIONS_H_
 #define DISTDB_CORE_APPLY_OPERATIONS_H_
@@ -10,15 +10,15 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/entry_format.h"
+#include "core/base/sliced.h"
+#include "core/client/transaction.h"
 #include "core/etcd/txn_writer.h"
-#include "core/sliced.h"
+#include "core/protocol/entry_format.h"
 #include "core/store/entry.h"
 #include "core/store/slicer.h"
 #include "core/store/store.h"
 #include "core/store/transaction_codec.h"
 #include "core/store/write_rules.h"
-#include "core/transaction.h"
 
 namespace distdb {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/apply/ordered_batch.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/etcd/apply.h"
 #include "core/log/crc32c.h"
 #include "core/store/batch.h"

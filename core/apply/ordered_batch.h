@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "core/apply/operations.h"
-#include "core/entry_format.h"
-#include "core/members.h"
-#include "core/sliced.h"
+#include "core/base/sliced.h"
+#include "core/base/types.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/members.h"
 #include "core/store/batch.h"
 #include "core/store/slicer.h"
 #include "core/store/store.h"
 #include "core/store/value_factory.h"
-#include "core/types.h"
 
 namespace distdb {
 

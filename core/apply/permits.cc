@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
-#include "core/entry_format.h"
 #include "core/etcd/apply.h"
+#include "core/protocol/entry_format.h"
 
 namespace distdb {
 

@@ -1,7 +1,7 @@
 // Which writes a member may propose in protocol 2 of mode ordered.
 //
 // Voters check this before they vote, so that forbidden writes cannot fill the log. It
-// depends on the write and the configuration alone. Under grants (core/grants.h):
+// depends on the write and the configuration alone. Under grants (core/protocol/grants.h):
 //
 //   a write                      a grant that covers every key and range that it may write
 //   FLUSHALL, Compact, Restore   the grant with the empty prefix
@@ -18,10 +18,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
-#include "core/members.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
+#include "core/protocol/members.h"
 #include "core/store/batch.h"
-#include "core/transaction.h"
 
 namespace distdb {
 

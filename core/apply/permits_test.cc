@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "core/entry_format.h"
 #include "core/etcd/apply.h"
+#include "core/protocol/entry_format.h"
 
 namespace distdb {
 namespace {

@@ -7,7 +7,7 @@
 #ifndef DISTDB_CORE_APPLY_QUOTAS_H_
 #define DISTDB_CORE_APPLY_QUOTAS_H_
 
-#include "core/sliced.h"
+#include "core/base/sliced.h"
 #include "core/store/batch.h"
 #include "core/store/slicer.h"
 #include "core/store/store.h"

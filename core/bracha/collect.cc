@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/base/largest.h"
 #include "core/bracha/engine.h"
-#include "core/largest.h"
 
 namespace distdb::bracha {
 namespace {

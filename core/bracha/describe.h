@@ -5,9 +5,9 @@
 
 #include <string>
 
-#include "core/digest.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
 #include "core/replicator.h"
-#include "core/types.h"
 
 namespace distdb::bracha {
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/fields.h"
-#include "core/value_fields.h"
+#include "core/base/check.h"
+#include "core/base/fields.h"
+#include "core/protocol/value_fields.h"
 
 namespace distdb::bracha {
 

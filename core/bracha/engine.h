@@ -47,6 +47,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "core/base/rare_event.h"
+#include "core/base/types.h"
 #include "core/bracha/instance.h"
 #include "core/bracha/loads.h"
 #include "core/bracha/peer.h"
@@ -56,14 +58,12 @@
 #include "core/bracha/stream.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/hello.h"
 #include "core/journal.h"
-#include "core/memory_use.h"
-#include "core/rare_event.h"
-#include "core/record.h"
+#include "core/protocol/hello.h"
+#include "core/protocol/memory_use.h"
+#include "core/protocol/record.h"
 #include "core/replicator.h"
 #include "core/snapshot/snapshot_writer.h"
-#include "core/types.h"
 
 namespace distdb::bracha {
 
@@ -163,7 +163,7 @@ class Engine final : public Replicator {
 
   void Save(FieldWriter& writer) const override;
   void Load(FieldReader& reader) override;
-  // All that is not const. See core/fields.h.
+  // All that is not const. See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(now_, resumed_, totals_, InPlace{streams_}, InPlace{peers_},
@@ -281,7 +281,7 @@ class Engine final : public Replicator {
   // Somebody decides on ECHOs alone from now on, or does not any more.
   void NoteEarly();
   void SayEarly(NodeSet to, Effects& effects) const;
-  // Which process speaks (core/hello.h).
+  // Which process speaks (core/protocol/hello.h).
   void SayProcess(NodeId to, Effects& effects) const;
   void HandleWatermark(NodeId from, const InstanceId& id, Effects& effects);
   // Tells `peer` if what it lacks of the stream is not here any more. Returns whether

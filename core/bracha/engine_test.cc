@@ -5,7 +5,7 @@
 #include <deque>
 #include <string>
 
-#include "core/hello.h"
+#include "core/protocol/hello.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 

@@ -1,7 +1,7 @@
 #include "core/bracha/instance.h"
 
-#include "core/always_inline.h"
-#include "core/check.h"
+#include "core/base/always_inline.h"
+#include "core/base/check.h"
 
 namespace distdb::bracha {
 

@@ -40,10 +40,10 @@
 #define DISTDB_CORE_BRACHA_INSTANCE_H_
 
 #include "absl/container/inlined_vector.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/bracha/quorum.h"
-#include "core/digest.h"
-#include "core/node_set.h"
-#include "core/types.h"
 
 namespace distdb::bracha {
 
@@ -122,7 +122,7 @@ class Instance {
   // In order of first appearance. For the explorer and for tests.
   const absl::InlinedVector<Tally, 2>& tallies() const { return tallies_; }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(tallies_, echoed_, readied_, decided_);

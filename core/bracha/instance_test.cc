@@ -3,8 +3,8 @@
 #include <string>
 
 #include "absl/container/inlined_vector.h"
+#include "core/base/fields.h"
 #include "core/bracha/quorum.h"
-#include "core/fields.h"
 #include "gtest/gtest.h"
 
 namespace distdb::bracha {

@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/fields.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 
 namespace distdb::bracha {
 
@@ -59,7 +59,7 @@ class Loads {
   // Records that are being read.
   size_t size() const { return waiting_.size(); }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(InPlace{by_peer_}, waiting_);

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/fifo.h"
 #include "core/bracha/engine.h"
 #include "core/bracha/memory_bound.h"
-#include "core/fifo.h"
 #include "core/testing/allocation_counter.h"
 #include "gtest/gtest.h"
 

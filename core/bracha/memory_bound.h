@@ -47,7 +47,7 @@
 #define DISTDB_CORE_BRACHA_MEMORY_BOUND_H_
 
 #include "core/config.h"
-#include "core/memory_use.h"
+#include "core/protocol/memory_use.h"
 
 namespace distdb::bracha {
 

@@ -18,9 +18,9 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "core/base/fields.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/fields.h"
-#include "core/types.h"
 
 namespace distdb::bracha {
 
@@ -51,7 +51,7 @@ class PayloadShare {
   // Whether nothing can be given back.
   bool is_whole() const { return taken_ == 0; }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(taken_, forgiven_at_);

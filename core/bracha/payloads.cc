@@ -10,8 +10,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/bracha/engine.h"
-#include "core/check.h"
 
 namespace distdb::bracha {
 namespace {

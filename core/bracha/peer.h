@@ -13,13 +13,13 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/bracha/payload_share.h"
 #include "core/config.h"
-#include "core/fields.h"
-#include "core/hello.h"
-#include "core/node_set.h"
-#include "core/types.h"
-#include "core/way.h"
+#include "core/protocol/hello.h"
+#include "core/protocol/way.h"
 
 namespace distdb::bracha {
 
@@ -159,7 +159,7 @@ class Peer {
     next_resend_ = now + interval_;
   }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(up_, progressed_, told_, InPlace{watermarks_}, InPlace{latest_},

@@ -3,8 +3,8 @@
 #ifndef DISTDB_CORE_BRACHA_PRODUCTION_H_
 #define DISTDB_CORE_BRACHA_PRODUCTION_H_
 
+#include "core/base/types.h"
 #include "core/bracha/settings.h"
-#include "core/types.h"
 
 namespace distdb::bracha {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/check.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/node_set.h"
 
 namespace distdb::bracha {
 

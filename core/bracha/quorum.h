@@ -66,7 +66,7 @@
 
 #include <cstdint>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb::bracha {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "gtest/gtest.h"
 
 namespace distdb::bracha {

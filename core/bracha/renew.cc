@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "core/base/knob.h"
 #include "core/bracha/engine.h"
-#include "core/knob.h"
 #include "core/snapshot/snapshot.h"
 
 namespace distdb::bracha {

@@ -37,8 +37,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/fields.h"
-#include "core/types.h"
+#include "core/base/fields.h"
+#include "core/base/types.h"
 
 namespace distdb::bracha {
 
@@ -62,7 +62,7 @@ struct Renewal {
     if (--under_way == 0) bytes = 0;
   }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(before, young, delivered_before, Cursor{at.origin}, at.seq,

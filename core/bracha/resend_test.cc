@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/bracha/engine.h"
-#include "core/hello.h"
+#include "core/protocol/hello.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 

@@ -60,7 +60,7 @@
 #include <cstdint>
 
 #include "core/config.h"
-#include "core/memory_use.h"
+#include "core/protocol/memory_use.h"
 
 namespace distdb::bracha {
 

@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
+#include "core/base/types.h"
 #include "core/bracha/quorum.h"
-#include "core/types.h"
 
 namespace distdb::bracha {
 

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/largest.h"
 #include "core/bracha/engine.h"
-#include "core/largest.h"
 
 namespace distdb::bracha {
 

@@ -26,15 +26,15 @@
 #include <deque>
 #include <vector>
 
+#include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/bracha/instance.h"
 #include "core/bracha/retention.h"
-#include "core/check.h"
-#include "core/digest.h"
-#include "core/fields.h"
-#include "core/memory_use.h"
-#include "core/node_set.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/protocol/memory_use.h"
 
 namespace distdb::bracha {
 
@@ -204,7 +204,7 @@ class Stream {
   // later one since that was asked for.
   void Promise(uint64_t position) { promised = std::max(promised, position); }
 
-  // Without the totals, which are not its own. See core/fields.h.
+  // Without the totals, which are not its own. See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(untold, told, noted, promised, vouched, lacks_room, skips,

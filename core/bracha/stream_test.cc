@@ -3,8 +3,8 @@
 #include <string>
 #include <tuple>
 
+#include "core/base/fields.h"
 #include "core/config.h"
-#include "core/fields.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 

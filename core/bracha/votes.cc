@@ -26,8 +26,8 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/bracha/engine.h"
-#include "core/check.h"
 
 namespace distdb::bracha {
 namespace {

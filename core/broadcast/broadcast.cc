@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/fields.h"
-#include "core/foreign_record.h"
-#include "core/knob.h"
-#include "core/value_fields.h"
+#include "core/base/check.h"
+#include "core/base/fields.h"
+#include "core/base/knob.h"
+#include "core/protocol/foreign_record.h"
+#include "core/protocol/value_fields.h"
 
 namespace distdb::broadcast {
 namespace {

@@ -40,16 +40,16 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "core/base/types.h"
 #include "core/bracha/retention.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/hello.h"
 #include "core/journal.h"
-#include "core/memory_use.h"
-#include "core/record.h"
+#include "core/protocol/hello.h"
+#include "core/protocol/memory_use.h"
+#include "core/protocol/record.h"
 #include "core/replicator.h"
 #include "core/snapshot/snapshot_writer.h"
-#include "core/types.h"
 
 namespace distdb::broadcast {
 
@@ -115,7 +115,7 @@ class Broadcast final : public Replicator {
 
   void Save(FieldWriter& writer) const override;
   void Load(FieldReader& reader) override;
-  // All that is not const. See core/fields.h.
+  // All that is not const. See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(now_, streams_, peers_, syncs_, next_own_, journal_, held_bytes_,

@@ -16,9 +16,9 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "core/base/little_endian.h"
 #include "core/broadcast/broadcast.h"
-#include "core/foreign_record.h"
-#include "core/little_endian.h"
+#include "core/protocol/foreign_record.h"
 #include "core/snapshot/snapshot.h"
 
 namespace distdb::broadcast {

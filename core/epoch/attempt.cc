@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/epoch/closing_batch.h"
 #include "core/membership/node_names.h"
 

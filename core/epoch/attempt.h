@@ -20,7 +20,7 @@
 #include "core/epoch/messages.h"
 #include "core/epoch/quorums.h"
 #include "core/epoch/reports.h"
-#include "core/signer.h"
+#include "core/protocol/signer.h"
 
 namespace distdb::epoch {
 

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/little_endian.h"
 #include "core/snapshot/snapshot.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"

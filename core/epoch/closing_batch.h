@@ -15,7 +15,7 @@
 #include "absl/strings/string_view.h"
 #include "core/config.h"
 #include "core/epoch/messages.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "core/replica.h"
 
 namespace distdb::epoch {

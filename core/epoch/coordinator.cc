@@ -12,7 +12,7 @@
 #include "core/membership/node_names.h"
 #include "core/membership/safeguards.h"
 #include "core/modes.h"
-#include "core/next_members.h"
+#include "core/protocol/next_members.h"
 
 namespace distdb::epoch {
 namespace {

@@ -21,8 +21,8 @@
 #include "absl/strings/string_view.h"
 #include "core/epoch/attempt.h"
 #include "core/epoch/messages.h"
-#include "core/members.h"
 #include "core/membership/listing.h"
+#include "core/protocol/members.h"
 
 namespace distdb::epoch {
 

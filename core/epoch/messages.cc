@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 
 namespace distdb::epoch {
 namespace {

@@ -1,6 +1,6 @@
 // What `distdb members` and the nodes exchange to end an epoch. README.md has the protocol.
 //
-// The encoding is that of core/fields.h. Nodes and cluster directories store directives, so a
+// The encoding is that of core/base/fields.h. Nodes and cluster directories store directives, so a
 // change of their fields needs another kVersion, and a reader for this one.
 
 #ifndef DISTDB_CORE_EPOCH_MESSAGES_H_
@@ -15,11 +15,11 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/members.h"
-#include "core/node_set.h"
-#include "core/signer.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/protocol/members.h"
+#include "core/protocol/signer.h"
 
 namespace distdb::epoch {
 

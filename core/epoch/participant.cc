@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/epoch/closing_batch.h"
 #include "core/replica/health.h"
 #include "core/transfer/floors.h"

@@ -18,8 +18,8 @@
 #include "absl/strings/string_view.h"
 #include "core/epoch/messages.h"
 #include "core/event.h"
+#include "core/protocol/signer.h"
 #include "core/replica.h"
-#include "core/signer.h"
 
 namespace distdb::epoch {
 

@@ -3,9 +3,9 @@
 #ifndef DISTDB_CORE_EPOCH_QUORUMS_H_
 #define DISTDB_CORE_EPOCH_QUORUMS_H_
 
+#include "core/base/node_set.h"
 #include "core/config.h"
-#include "core/members.h"
-#include "core/node_set.h"
+#include "core/protocol/members.h"
 
 namespace distdb::epoch {
 

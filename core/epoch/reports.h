@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/node_set.h"
 #include "core/epoch/messages.h"
-#include "core/node_set.h"
 
 namespace distdb::epoch {
 

@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/epoch/messages.h"
-#include "core/next_members.h"
+#include "core/protocol/next_members.h"
 #include "core/store/entry_codec.h"
 #include "core/testing/cluster.h"
 

@@ -6,8 +6,8 @@
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
-#include "core/account.h"
-#include "core/mix.h"
+#include "core/base/mix.h"
+#include "core/client/account.h"
 #include "core/store/user.h"
 
 namespace distdb::etcd {

@@ -8,12 +8,12 @@
 #include <variant>
 #include <vector>
 
-#include "core/command.h"
-#include "core/entry_format.h"
+#include "core/base/fields.h"
+#include "core/base/knob.h"
+#include "core/client/command.h"
 #include "core/etcd/read.h"
 #include "core/etcd/refusals.h"
-#include "core/fields.h"
-#include "core/knob.h"
+#include "core/protocol/entry_format.h"
 #include "core/store/glob.h"
 #include "core/store/history.h"
 #include "core/store/leases.h"

@@ -11,15 +11,15 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/base/sliced.h"
+#include "core/client/transaction.h"
 #include "core/etcd/account.h"
 #include "core/etcd/request.h"
 #include "core/etcd/txn_writer.h"
-#include "core/sliced.h"
 #include "core/store/entry.h"
 #include "core/store/slicer.h"
 #include "core/store/store.h"
 #include "core/store/write_rules.h"
-#include "core/transaction.h"
 
 namespace distdb::etcd {
 
@@ -45,7 +45,7 @@ bool StartsLeases(absl::string_view bytes);
 // Null unless the request is a Txn, also inside a Restricted.
 const Txn* TxnOf(const Request& request);
 
-// The first entry format that has it (core/entry_format.h).
+// The first entry format that has it (core/protocol/entry_format.h).
 uint32_t FormatOf(const Request& request);
 
 // The most history that the holder of this grant may have retained. Null: there are no grants.

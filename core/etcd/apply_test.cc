@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/base/fields.h"
+#include "core/client/command.h"
 #include "core/etcd/read.h"
 #include "core/etcd/refusals.h"
-#include "core/fields.h"
 #include "core/store/entries_codec.h"
 #include "core/store/entry_record.h"
 #include "core/store/history.h"

@@ -18,9 +18,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/fields.h"
 #include "core/etcd/answer.h"
 #include "core/etcd/range.h"
-#include "core/fields.h"
 #include "core/store/auth_table.h"
 #include "core/store/lineage.h"
 

@@ -10,14 +10,14 @@
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
+#include "core/base/sliced.h"
+#include "core/base/value.h"
 #include "core/etcd/answer.h"
 #include "core/etcd/request.h"
-#include "core/sliced.h"
 #include "core/store/entry.h"
 #include "core/store/slicer.h"
 #include "core/store/store.h"
 #include "core/store/write_rules.h"
-#include "core/value.h"
 
 namespace distdb::etcd {
 

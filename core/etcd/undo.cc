@@ -10,10 +10,10 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/key_prefix.h"
 #include "core/etcd/permissions.h"
 #include "core/etcd/refusals.h"
-#include "core/key_prefix.h"
 #include "core/store/entry.h"
 #include "core/store/history.h"
 #include "core/store/keys_since.h"

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/answer.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/client/answer.h"
 #include "core/service/command_bytes.h"
 
 namespace distdb::flow {

@@ -20,7 +20,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/event.h"
@@ -28,7 +29,6 @@
 #include "core/flow/congestion_window.h"
 #include "core/flow/fair_queue.h"
 #include "core/flow/sender.h"
-#include "core/types.h"
 
 namespace distdb::flow {
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/answer.h"
+#include "core/client/answer.h"
 
 namespace distdb::flow {
 namespace {

@@ -14,9 +14,9 @@
 #include <map>
 #include <optional>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/node_set.h"
-#include "core/types.h"
 
 namespace distdb::flow {
 

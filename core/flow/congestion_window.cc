@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb::flow {
 namespace {

@@ -13,8 +13,8 @@
 
 #include <cstddef>
 
+#include "core/base/types.h"
 #include "core/flow/baseline.h"
-#include "core/types.h"
 
 namespace distdb::flow {
 

@@ -20,8 +20,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/types.h"
 
 namespace distdb::flow {
 

@@ -3,8 +3,8 @@
 #include <cstddef>
 
 #include "absl/hash/hash.h"
-#include "core/check.h"
-#include "core/message.h"
+#include "core/base/check.h"
+#include "core/protocol/message.h"
 
 namespace distdb::flow {
 

@@ -11,7 +11,7 @@
 #include <deque>
 
 #include "absl/container/flat_hash_set.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 
 namespace distdb::flow {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <string>
 
-#include "core/message.h"
+#include "core/protocol/message.h"
 
 namespace distdb::flow {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb::flow {
 namespace {

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/mix.h"
+#include "core/base/mix.h"
 #include "gtest/gtest.h"
 
 namespace distdb::history {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
+#include "core/base/mix.h"
 #include "core/linearizability/timeline.h"
-#include "core/mix.h"
 
 namespace distdb::history {
 namespace {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/mix.h"
+#include "core/base/mix.h"
 #include "gtest/gtest.h"
 
 namespace distdb::history {

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "absl/container/flat_hash_map.h"
+#include "core/base/mix.h"
 #include "core/linearizability/timeline.h"
-#include "core/mix.h"
 
 namespace distdb::history {
 namespace {

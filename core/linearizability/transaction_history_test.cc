@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/mix.h"
+#include "core/base/mix.h"
 #include "gtest/gtest.h"
 
 namespace distdb::history {

@@ -1,5 +1,5 @@
 // Directory: the files of one folder, as a log needs them. Whoever drives the
-// log implements it: the node by the system's files (node/log/directory.h), the
+// log implements it: the node by the system's files (node/wal/directory.h), the
 // simulator and tests by a disk that fails and loses power.
 //
 // What a crash may take back: writes and lengths that File::Sync has not

@@ -5,9 +5,9 @@
 #include <cstddef>
 
 #include "absl/status/statusor.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/log/crc32c.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 namespace {

@@ -1,7 +1,7 @@
 #include "core/log/index_record.h"
 
-#include "core/fields.h"
-#include "core/little_endian.h"
+#include "core/base/fields.h"
+#include "core/base/little_endian.h"
 
 namespace distdb {
 

@@ -15,7 +15,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/value.h"
+#include "core/base/value.h"
 
 namespace distdb {
 

@@ -46,7 +46,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb {
 

@@ -12,7 +12,7 @@
 #include "core/log/crc32c.h"
 #include "core/log/log_writer.h"
 #include "core/log/sync_mark.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

@@ -37,9 +37,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/log/log_format.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

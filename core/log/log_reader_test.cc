@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "core/log/log_format.h"
 #include "core/log/log_writer.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

@@ -24,11 +24,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/payload.h"
 #include "core/log/directory.h"
 #include "core/log/log_format.h"
 #include "core/log/log_reader.h"
 #include "core/log/sync_mark.h"
-#include "core/payload.h"
 
 namespace distdb {
 

@@ -16,12 +16,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/log/log_format.h"
 #include "core/log/segmented_log.h"
-#include "core/payload.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "core/testing/folder.h"
-#include "core/types.h"
 
 namespace distdb {
 namespace {

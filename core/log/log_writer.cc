@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/string_view.h"
-#include "core/check.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/little_endian.h"
 #include "core/log/crc32c.h"
 #include "core/log/record_codec.h"
 

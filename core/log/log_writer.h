@@ -17,7 +17,7 @@
 #include <string>
 
 #include "core/log/log_format.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

@@ -5,9 +5,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/knob.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
+#include "core/base/little_endian.h"
 
 namespace distdb {
 namespace {

@@ -6,7 +6,7 @@
 //   digest  = 32 bytes
 //   payload = the rest of the bytes
 //
-// Whether a digest stands there depends on the kind (core/record.h). An absent
+// Whether a digest stands there depends on the kind (core/protocol/record.h). An absent
 // payload and an empty one are different records. The token is not in the
 // bytes: it is the record's place in the log.
 
@@ -17,8 +17,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
 #include "core/log/log_recovery.h"
-#include "core/types.h"
 
 namespace distdb {
 

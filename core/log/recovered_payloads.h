@@ -18,9 +18,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/payload.h"
 #include "core/log/segmented_log.h"
-#include "core/payload.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/knob.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
+#include "core/base/little_endian.h"
 #include "core/log/index_record.h"
 #include "core/log/log_recovery.h"
 

@@ -47,6 +47,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/log/directory.h"
 #include "core/log/log_committer.h"
 #include "core/log/log_format.h"
@@ -54,9 +56,7 @@
 #include "core/log/log_writer.h"
 #include "core/log/segment_files.h"
 #include "core/log/value_segments.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 
@@ -124,7 +124,7 @@ class SegmentedLog final : public ValueLog {
   ValueSegments& values() { return values_; }
   void SetOpenFilesMax(size_t count) { files_.SetOpenMax(count); }
 
-  // See core/value.h.
+  // See core/base/value.h.
   bool Place(const Value& value, Token record, size_t offset) override;
   bool HasDamaged() const override { return values_.damaged() > 0; }
   std::vector<Value> Damaged(size_t count_max) override {

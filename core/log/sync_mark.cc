@@ -4,8 +4,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/little_endian.h"
 #include "core/log/crc32c.h"
 
 namespace distdb {

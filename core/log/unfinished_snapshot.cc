@@ -11,7 +11,7 @@
 #include "core/log/log_reader.h"
 #include "core/log/log_reserve.h"
 #include "core/log/sync_mark.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 namespace {

@@ -10,7 +10,7 @@
 #include "core/log/log_format.h"
 #include "core/log/log_recovery.h"
 #include "core/log/segmented_log.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "core/testing/folder.h"
 
 namespace distdb {

@@ -1,5 +1,5 @@
-// ValueSegments: which stored values (core/value.h) lie in which segment of a log. It reads them,
-// and decides which segments can be removed and which are worth cleaning.
+// ValueSegments: which stored values (core/base/value.h) lie in which segment of a log. It reads
+// them, and decides which segments can be removed and which are worth cleaning.
 //
 // A segment is *retired* once recovery needs none of its records. It then stays only for its
 // values. To *clean* it, the log copies these to its end. Retired segments need not be consecutive,
@@ -21,12 +21,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
 #include "core/log/log_format.h"
 #include "core/log/log_reader.h"
 #include "core/log/read_ahead.h"
 #include "core/log/segment_files.h"
-#include "core/types.h"
-#include "core/value.h"
 
 namespace distdb {
 

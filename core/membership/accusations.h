@@ -16,11 +16,11 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/fault.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/membership/roster.h"
 #include "core/membership/weak_quorum.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/protocol/fault.h"
 
 namespace distdb::membership {
 

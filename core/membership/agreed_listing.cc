@@ -14,11 +14,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/largest.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/entry_format.h"
-#include "core/largest.h"
 #include "core/modes.h"
-#include "core/types.h"
+#include "core/protocol/entry_format.h"
 
 namespace distdb::membership {
 namespace {

@@ -16,10 +16,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/members.h"
+#include "core/base/node_set.h"
 #include "core/membership/listing.h"
 #include "core/membership/roster.h"
-#include "core/node_set.h"
+#include "core/protocol/members.h"
 
 namespace distdb::membership {
 

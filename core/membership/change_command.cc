@@ -8,8 +8,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/node_set.h"
 
 namespace distdb::membership {
 namespace {

@@ -22,9 +22,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/members.h"
+#include "core/base/types.h"
 #include "core/membership/listing.h"
-#include "core/types.h"
+#include "core/protocol/members.h"
 
 namespace distdb::membership {
 

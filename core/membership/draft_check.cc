@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "core/config.h"
 #include "core/membership/safeguards.h"
-#include "core/next_members.h"
+#include "core/protocol/next_members.h"
 
 namespace distdb::membership {
 namespace {

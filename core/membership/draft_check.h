@@ -5,8 +5,8 @@
 #define DISTDB_CORE_MEMBERSHIP_DRAFT_CHECK_H_
 
 #include "absl/status/status.h"
-#include "core/members.h"
 #include "core/membership/listing.h"
+#include "core/protocol/members.h"
 
 namespace distdb::membership {
 

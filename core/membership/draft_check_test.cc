@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/entry_format.h"
-#include "core/next_members.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/next_members.h"
 
 namespace distdb::membership {
 namespace {

@@ -25,10 +25,10 @@
 #include <map>
 #include <vector>
 
-#include "core/check.h"
-#include "core/founding_state.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/check.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/protocol/founding_state.h"
 
 namespace distdb::membership {
 

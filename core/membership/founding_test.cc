@@ -4,8 +4,8 @@
 #include <random>
 #include <vector>
 
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "gtest/gtest.h"
 
 namespace distdb::membership {

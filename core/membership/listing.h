@@ -10,10 +10,10 @@
 #include <string>
 
 #include "absl/algorithm/container.h"
-#include "core/grants.h"
-#include "core/members.h"
+#include "core/base/types.h"
 #include "core/membership/roster.h"
-#include "core/types.h"
+#include "core/protocol/grants.h"
+#include "core/protocol/members.h"
 
 namespace distdb::membership {
 

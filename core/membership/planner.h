@@ -13,15 +13,15 @@
 #include <variant>
 
 #include "absl/status/statusor.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/entry_format.h"
 #include "core/event.h"
-#include "core/members.h"
 #include "core/membership/listing.h"
 #include "core/membership/tracker.h"
-#include "core/node_set.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/members.h"
 #include "core/replica.h"
-#include "core/types.h"
 
 namespace distdb::membership {
 

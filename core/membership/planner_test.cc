@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/signer.h"
+#include "core/protocol/signer.h"
 #include "core/testing/changing_cluster.h"
 
 namespace distdb::membership {

@@ -15,10 +15,10 @@
 #include <map>
 #include <string>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/members.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/protocol/members.h"
 
 namespace distdb::membership {
 

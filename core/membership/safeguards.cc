@@ -4,9 +4,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/types.h"
 #include "core/membership/node_names.h"
 #include "core/modes.h"
-#include "core/types.h"
 
 namespace distdb::membership {
 namespace {

@@ -9,9 +9,9 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "core/base/node_set.h"
 #include "core/config.h"
 #include "core/membership/listing.h"
-#include "core/node_set.h"
 
 namespace distdb::membership {
 

@@ -26,12 +26,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/members.h"
 #include "core/membership/roster.h"
 #include "core/membership/weak_quorum.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/protocol/members.h"
 
 namespace distdb::membership {
 

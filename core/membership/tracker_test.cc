@@ -8,8 +8,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "core/next_members.h"
-#include "core/signer.h"
+#include "core/protocol/next_members.h"
+#include "core/protocol/signer.h"
 
 namespace distdb::membership {
 namespace {

@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb::membership {
 

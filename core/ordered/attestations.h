@@ -9,12 +9,12 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/fields.h"
-#include "core/node_set.h"
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/ordered/node_state.h"
-#include "core/payload.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "core/event.h"
 #include "core/ordered/test_util.h"

@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "core/etcd/apply.h"
-#include "core/next_members.h"
 #include "core/ordered/endpoint_test_util.h"
 #include "core/ordered/liar.h"
 #include "core/ordered/test_util.h"
+#include "core/protocol/next_members.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
 

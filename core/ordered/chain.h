@@ -11,8 +11,8 @@
 #include <cstddef>
 #include <deque>
 
-#include "core/check.h"
-#include "core/digest.h"
+#include "core/base/check.h"
+#include "core/base/digest.h"
 #include "core/ordered/choice.h"
 
 namespace distdb::ordered {
@@ -63,7 +63,7 @@ class Chain {
     }
   }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(base_, links_);

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/little_endian.h"
-#include "core/sequence/log.h"
+#include "core/base/little_endian.h"
+#include "core/consensus/log.h"
 
 namespace distdb::ordered {
 

@@ -17,10 +17,10 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/consensus/index.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
-#include "core/sequence/index.h"
 
 namespace distdb::ordered {
 

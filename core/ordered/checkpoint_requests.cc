@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/payload.h"
 #include "core/ordered/proofs.h"
-#include "core/payload.h"
 #include "core/store/batch.h"
 
 namespace distdb::ordered {

@@ -13,10 +13,10 @@
 #include <map>
 
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/proposer.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

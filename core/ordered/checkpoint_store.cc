@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/knob.h"
+#include "core/base/knob.h"
 
 namespace distdb::ordered {
 namespace {

@@ -19,11 +19,11 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/node_set.h"
 #include "core/ordered/messages.h"
-#include "core/payload.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 
@@ -83,7 +83,7 @@ class CheckpointStore {
   // so often in a row that a new checkpoint should be written.
   bool NoteUnread(Token record);
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(all_, stable_, wanted_, unread_);

@@ -3,8 +3,8 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/payload.h"
 #include "core/effects.h"
-#include "core/payload.h"
 #include "gtest/gtest.h"
 
 namespace distdb::ordered {

@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/little_endian.h"
+#include "core/consensus/log.h"
 #include "core/event.h"
-#include "core/little_endian.h"
 #include "core/ordered/checkpoint_header.h"
 #include "core/ordered/configuration.h"
 #include "core/ordered/draft.h"
 #include "core/ordered/legacy.h"
-#include "core/sequence/log.h"
 
 namespace distdb::ordered {
 namespace {

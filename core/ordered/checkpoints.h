@@ -35,9 +35,13 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/consensus/compactor.h"
+#include "core/consensus/index.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/node_set.h"
 #include "core/ordered/attestations.h"
 #include "core/ordered/checkpoint_requests.h"
 #include "core/ordered/checkpoint_store.h"
@@ -48,13 +52,9 @@
 #include "core/ordered/state_sum.h"
 #include "core/ordered/state_transfer.h"
 #include "core/ordered/voted_log.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/sequence/compactor.h"
-#include "core/sequence/index.h"
+#include "core/protocol/record.h"
+#include "core/protocol/streams.h"
 #include "core/snapshot/snapshot_writer.h"
-#include "core/streams.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

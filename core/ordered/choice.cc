@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
-#include "core/largest.h"
+#include "core/base/check.h"
+#include "core/base/largest.h"
 
 namespace distdb::ordered {
 namespace {

@@ -29,11 +29,11 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "core/digest.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/ordered/quorums.h"
-#include "core/sequence/index.h"
-#include "core/signer.h"
-#include "core/types.h"
+#include "core/protocol/signer.h"
 
 namespace distdb::ordered {
 
@@ -45,7 +45,7 @@ struct Place {
 
   friend bool operator==(const Place&, const Place&) = default;
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(index, digest);

@@ -14,10 +14,12 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/digest_signer.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
-#include "core/message.h"
 #include "core/numbers.h"
 #include "core/ordered/attestations.h"
 #include "core/ordered/checkpoints.h"
@@ -36,12 +38,10 @@
 #include "core/ordered/view_change_messages.h"
 #include "core/ordered/view_changer.h"
 #include "core/ordered/voted_log.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
+#include "core/protocol/digest_signer.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "core/testing/cluster.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "core/check.h"
-#include "core/fields.h"
-#include "core/knob.h"
+#include "core/base/check.h"
+#include "core/base/fields.h"
+#include "core/base/knob.h"
 #include "core/ordered/disk_status.h"
 #include "core/ordered/legacy.h"
 

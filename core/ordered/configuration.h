@@ -17,15 +17,15 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/node_set.h"
 #include "core/config.h"
-#include "core/entry_format.h"
-#include "core/members.h"
-#include "core/node_set.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/members.h"
 
 namespace distdb::ordered {
 

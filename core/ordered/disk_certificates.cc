@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/numbers.h"
 #include "core/ordered/messages.h"
 

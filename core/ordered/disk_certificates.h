@@ -27,15 +27,15 @@
 #include <cstdint>
 #include <map>
 
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/wal.h"
-#include "core/payload.h"
-#include "core/signer.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
+#include "core/protocol/signer.h"
 
 namespace distdb::ordered {
 

@@ -13,8 +13,8 @@
 
 #include <cstdint>
 
-#include "core/check.h"
-#include "core/sequence/index.h"
+#include "core/base/check.h"
+#include "core/consensus/index.h"
 
 namespace distdb::ordered {
 

@@ -5,11 +5,11 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/knob.h"
-#include "core/message.h"
+#include "core/base/knob.h"
 #include "core/ordered/entry_digests.h"
 #include "core/ordered/pace.h"
 #include "core/ordered/proofs.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 namespace {

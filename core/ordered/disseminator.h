@@ -25,15 +25,15 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
-#include "core/fields.h"
-#include "core/node_set.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
-#include "core/payload.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

@@ -13,12 +13,12 @@
 #include <deque>
 #include <vector>
 
-#include "core/digest.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/ordered/chain.h"
 #include "core/ordered/choice.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

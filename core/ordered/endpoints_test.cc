@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "core/next_members.h"
 #include "core/ordered/endpoint_test_util.h"
 #include "core/ordered/test_util.h"
+#include "core/protocol/next_members.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"
 

@@ -11,11 +11,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
-#include "core/check.h"
-#include "core/digest.h"
-#include "core/fault.h"
-#include "core/foreign_record.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/base/little_endian.h"
+#include "core/consensus/log.h"
 #include "core/numbers.h"
 #include "core/ordered/disk_certificates.h"
 #include "core/ordered/log_server.h"
@@ -23,8 +22,9 @@
 #include "core/ordered/proofs.h"
 #include "core/ordered/recovery.h"
 #include "core/ordered/voted_log.h"
-#include "core/sequence/log.h"
-#include "core/value_fields.h"
+#include "core/protocol/fault.h"
+#include "core/protocol/foreign_record.h"
+#include "core/protocol/value_fields.h"
 
 namespace distdb::ordered {
 

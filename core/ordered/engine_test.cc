@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/message.h"
+#include "core/base/payload.h"
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
-#include "core/payload.h"
+#include "core/protocol/message.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 

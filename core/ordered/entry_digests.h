@@ -7,9 +7,9 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
-#include "core/digest.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 
 namespace distdb::ordered {
 

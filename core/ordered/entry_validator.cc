@@ -7,15 +7,15 @@
 
 #include "absl/strings/string_view.h"
 #include "core/apply/permits.h"
-#include "core/digest.h"
-#include "core/little_endian.h"
-#include "core/members.h"
+#include "core/base/digest.h"
+#include "core/base/little_endian.h"
+#include "core/base/types.h"
 #include "core/ordered/entry_digests.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/proofs.h"
+#include "core/protocol/members.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 namespace {

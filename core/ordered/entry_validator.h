@@ -14,12 +14,12 @@
 
 #include "absl/strings/string_view.h"
 #include "core/config.h"
+#include "core/consensus/log.h"
+#include "core/consensus/proposal_queue.h"
 #include "core/ordered/configuration.h"
 #include "core/ordered/proofs.h"
+#include "core/protocol/signer.h"
 #include "core/replicator.h"
-#include "core/sequence/log.h"
-#include "core/sequence/proposal_queue.h"
-#include "core/signer.h"
 
 namespace distdb::ordered {
 

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "absl/algorithm/container.h"
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::ordered {
 

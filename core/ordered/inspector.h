@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "core/ordered/chain.h"
 #include "core/ordered/engine.h"
 #include "core/replicator.h"

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/digest.h"
 #include "core/config.h"
-#include "core/digest.h"
 #include "core/numbers.h"
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/inspector.h"

@@ -4,12 +4,12 @@
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
-#include "core/little_endian.h"
-#include "core/members.h"
+#include "core/base/little_endian.h"
+#include "core/consensus/log.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
-#include "core/sequence/log.h"
-#include "core/signer.h"
+#include "core/protocol/members.h"
+#include "core/protocol/signer.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
 

@@ -3,8 +3,8 @@
 #ifndef DISTDB_CORE_ORDERED_LAYOUTS_H_
 #define DISTDB_CORE_ORDERED_LAYOUTS_H_
 
-#include "core/message.h"
 #include "core/payload_layout.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
-#include "core/largest.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/largest.h"
+#include "core/base/node_set.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 

@@ -40,17 +40,17 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "core/base/fields.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
-#include "core/fields.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/pace.h"
 #include "core/ordered/quorums.h"
 #include "core/ordered/view_change_messages.h"
 #include "core/ordered/view_state.h"
-#include "core/payload.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

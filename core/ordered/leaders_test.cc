@@ -4,7 +4,7 @@
 #include <deque>
 #include <utility>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "core/event.h"
 #include "core/ordered/test_util.h"

@@ -9,8 +9,8 @@
 #ifndef DISTDB_CORE_ORDERED_LEGACY_H_
 #define DISTDB_CORE_ORDERED_LEGACY_H_
 
-#include "core/entry_format.h"
 #include "core/ordered/configuration.h"
+#include "core/protocol/entry_format.h"
 
 namespace distdb::ordered::legacy {
 

@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/digest_signer.h"
 #include "core/ordered/engine.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
+#include "core/protocol/digest_signer.h"
 #include "core/store/batch.h"
 #include "core/testing/cluster.h"
 

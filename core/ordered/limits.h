@@ -7,9 +7,9 @@
 #include <cstddef>
 
 #include "core/config.h"
+#include "core/consensus/index.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
-#include "core/sequence/index.h"
 
 namespace distdb::ordered {
 

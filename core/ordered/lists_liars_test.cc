@@ -9,15 +9,15 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/client/command.h"
+#include "core/consensus/messages.h"
 #include "core/event.h"
-#include "core/members.h"
 #include "core/ordered/engine.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/state_sum.h"
 #include "core/ordered/test_util.h"
-#include "core/sequence/messages.h"
+#include "core/protocol/members.h"
 #include "core/store/entry.h"
 #include "core/store/entry_codec.h"
 #include "core/testing/changing_cluster.h"

@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
-#include "core/digest.h"
-#include "core/knob.h"
-#include "core/largest.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/base/knob.h"
+#include "core/base/largest.h"
+#include "core/base/node_set.h"
 #include "core/numbers.h"
 #include "core/ordered/chain.h"
 #include "core/ordered/entry_digests.h"

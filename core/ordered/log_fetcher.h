@@ -29,9 +29,11 @@
 #include <map>
 #include <utility>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/draft.h"
 #include "core/ordered/expected_contents.h"
@@ -41,9 +43,7 @@
 #include "core/ordered/quorums.h"
 #include "core/ordered/view_change_messages.h"
 #include "core/ordered/wal.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 

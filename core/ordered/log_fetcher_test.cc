@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "core/base/digest.h"
+#include "core/base/fields.h"
 #include "core/config.h"
-#include "core/digest.h"
-#include "core/fields.h"
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/log_server.h"
 #include "core/ordered/messages.h"

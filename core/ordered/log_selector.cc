@@ -8,14 +8,14 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/types/span.h"
-#include "core/check.h"
-#include "core/digest.h"
+#include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/ordered/draft.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/quorums.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 namespace {

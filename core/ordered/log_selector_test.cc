@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/ordered/component_test_util.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 namespace {

@@ -5,9 +5,11 @@
 #include <string>
 #include <utility>
 
-#include "core/knob.h"
-#include "core/little_endian.h"
-#include "core/node_set.h"
+#include "core/base/knob.h"
+#include "core/base/little_endian.h"
+#include "core/base/node_set.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/numbers.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/draft.h"
@@ -15,8 +17,6 @@
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
 
 namespace distdb::ordered {
 namespace {

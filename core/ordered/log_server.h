@@ -3,12 +3,12 @@
 #ifndef DISTDB_CORE_ORDERED_LOG_SERVER_H_
 #define DISTDB_CORE_ORDERED_LOG_SERVER_H_
 
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/message.h"
 #include "core/ordered/checkpoints.h"
 #include "core/ordered/log_fetcher.h"
 #include "core/ordered/node_state.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 

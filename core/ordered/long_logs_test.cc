@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/config.h"
+#include "core/consensus/messages.h"
 #include "core/event.h"
 #include "core/ordered/expected_contents.h"
 #include "core/ordered/liar.h"
@@ -19,7 +20,6 @@
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
-#include "core/sequence/messages.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 

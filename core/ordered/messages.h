@@ -8,13 +8,13 @@
 
 #include <cstdint>
 
-#include "core/message.h"
+#include "core/consensus/messages.h"
 #include "core/numbers.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/layouts.h"
 #include "core/ordered/relay_messages.h"
-#include "core/record.h"
-#include "core/sequence/messages.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "core/snapshot/value_messages.h"
 
 namespace distdb::ordered {
@@ -274,7 +274,7 @@ constexpr MessageRow WithLayout(MessageRow row, decltype(row.layout) layout) {
   return row;
 }
 
-// For those who do not know the protocol (core/kinds.h).
+// For those who do not know the protocol (core/protocol/kinds.h).
 inline constexpr MessageRow kMessages[] = {
     WithLayout(RowOfMessage<Order>("ORDER", 'o'), &EntryLayout),
     WithLayout(RowOfMessage<Seal>("SEAL", 's'), &HeadLayout),

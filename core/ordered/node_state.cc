@@ -6,8 +6,8 @@
 #include <functional>
 #include <utility>
 
-#include "core/fault.h"
 #include "core/ordered/legacy.h"
+#include "core/protocol/fault.h"
 
 namespace distdb::ordered {
 

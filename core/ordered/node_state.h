@@ -9,10 +9,13 @@
 #include <string>
 #include <utility>
 
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/config.h"
+#include "core/consensus/index.h"
+#include "core/consensus/proposal_queue.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/configuration.h"
 #include "core/ordered/disk_status.h"
@@ -25,12 +28,9 @@
 #include "core/ordered/vote_tally.h"
 #include "core/ordered/voted_log.h"
 #include "core/ordered/wal.h"
-#include "core/payload.h"
+#include "core/protocol/message.h"
+#include "core/protocol/signer.h"
 #include "core/replicator.h"
-#include "core/sequence/index.h"
-#include "core/sequence/proposal_queue.h"
-#include "core/signer.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

@@ -6,9 +6,9 @@
 #include <optional>
 #include <utility>
 
-#include "core/check.h"
-#include "core/digest.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/base/little_endian.h"
 #include "core/numbers.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"

@@ -24,9 +24,11 @@
 #include <limits>
 #include <optional>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/disseminator.h"
 #include "core/ordered/draft.h"
@@ -38,9 +40,7 @@
 #include "core/ordered/vote_tally.h"
 #include "core/ordered/voted_log.h"
 #include "core/ordered/wal.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 

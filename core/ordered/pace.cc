@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/way.h"
+#include "core/protocol/way.h"
 
 namespace distdb::ordered {
 namespace {

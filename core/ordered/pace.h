@@ -19,9 +19,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/fields.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
+#include "core/base/fields.h"
+#include "core/base/types.h"
+#include "core/consensus/log.h"
 
 namespace distdb::ordered {
 
@@ -62,7 +62,7 @@ class Pace {
   Duration EntryTime() const;
   bool IsSlow(Time now) const { return now < slow_until_; }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(InPlace{origins_}, bytes_, record_, written_at_, sync_, slow_until_,

@@ -10,11 +10,11 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/fields.h"
-#include "core/node_set.h"
-#include "core/sequence/index.h"
-#include "core/sequence/links.h"
-#include "core/types.h"
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
+#include "core/consensus/links.h"
 
 namespace distdb::ordered {
 

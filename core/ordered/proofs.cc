@@ -5,7 +5,7 @@
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 
 namespace distdb::ordered {
 namespace {

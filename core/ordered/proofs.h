@@ -15,13 +15,13 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/little_endian.h"
-#include "core/members.h"
+#include "core/base/digest.h"
+#include "core/base/little_endian.h"
+#include "core/base/types.h"
+#include "core/consensus/log.h"
 #include "core/ordered/choice.h"
-#include "core/sequence/log.h"
-#include "core/signer.h"
-#include "core/types.h"
+#include "core/protocol/members.h"
+#include "core/protocol/signer.h"
 
 namespace distdb::ordered {
 

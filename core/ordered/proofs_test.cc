@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "core/digest_signer.h"
+#include "core/protocol/digest_signer.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 

@@ -9,15 +9,15 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/consensus/index.h"
 #include "core/ordered/checkpoint_requests.h"
 #include "core/ordered/entry_digests.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/proofs.h"
-#include "core/sequence/index.h"
+#include "core/protocol/message.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
 

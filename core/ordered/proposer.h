@@ -27,16 +27,16 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/consensus/log.h"
+#include "core/consensus/proposal_queue.h"
 #include "core/effects.h"
 #include "core/ordered/held_writes.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/normal_case.h"
 #include "core/ordered/quorums.h"
-#include "core/payload.h"
-#include "core/sequence/log.h"
-#include "core/sequence/proposal_queue.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

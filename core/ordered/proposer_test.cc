@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "core/ordered/component_test_util.h"
 #include "core/store/batch.h"
 #include "core/testing/cluster.h"

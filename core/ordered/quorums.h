@@ -9,13 +9,13 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 
 namespace distdb::ordered {
 
-// Counts leaders. Each list of members (core/members.h) has views of its own, and a later one
-// has later ones.
+// Counts leaders. Each list of members (core/protocol/members.h) has views of its own, and a later
+// one has later ones.
 using View = uint32_t;
 inline constexpr int kViewBits = 20;
 inline constexpr uint32_t kListsMax = (uint32_t{1} << (32 - kViewBits)) - 1;
@@ -44,7 +44,7 @@ struct Quorums {
     return *leader;
   }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(voters, nodes, faults, most, decides);

@@ -16,11 +16,11 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/proposer.h"
 #include "core/ordered/reads.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

@@ -6,12 +6,12 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
-#include "core/largest.h"
-#include "core/members.h"
+#include "core/base/check.h"
+#include "core/base/largest.h"
+#include "core/consensus/index.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/proofs.h"
-#include "core/sequence/index.h"
+#include "core/protocol/members.h"
 
 namespace distdb::ordered {
 namespace {

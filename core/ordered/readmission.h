@@ -36,10 +36,12 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/consensus/log.h"
+#include "core/consensus/proposal_queue.h"
 #include "core/effects.h"
-#include "core/fields.h"
-#include "core/message.h"
-#include "core/node_set.h"
 #include "core/ordered/disk_certificates.h"
 #include "core/ordered/disk_status.h"
 #include "core/ordered/leader_monitor.h"
@@ -51,9 +53,7 @@
 #include "core/ordered/view_change_messages.h"
 #include "core/ordered/view_state.h"
 #include "core/ordered/wal.h"
-#include "core/sequence/log.h"
-#include "core/sequence/proposal_queue.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/check.h"
-#include "core/knob.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
 
 namespace distdb::ordered {
 namespace {

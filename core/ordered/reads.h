@@ -17,9 +17,9 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/quorums.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 
@@ -60,7 +60,7 @@ class Reads {
   // The reads up to `ticket` may be served without their rounds.
   void Release(uint64_t ticket);
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(quorums_, ticket_, is_wanted_, readable_, rounds_, asked_at_);

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/node_set.h"
 #include "core/numbers.h"
 #include "core/ordered/entry_digests.h"
 #include "core/ordered/limits.h"

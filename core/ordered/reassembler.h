@@ -17,15 +17,15 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/fields.h"
-#include "core/message.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/node_state.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 

@@ -7,15 +7,15 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/payload.h"
 #include "core/config.h"
-#include "core/message.h"
-#include "core/next_members.h"
+#include "core/consensus/messages.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/quorums.h"
-#include "core/payload.h"
-#include "core/sequence/messages.h"
-#include "core/signer.h"
+#include "core/protocol/message.h"
+#include "core/protocol/next_members.h"
+#include "core/protocol/signer.h"
 
 namespace distdb::ordered {
 namespace {

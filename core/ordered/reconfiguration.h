@@ -25,11 +25,13 @@
 #include <string>
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/fields.h"
-#include "core/members.h"
-#include "core/node_set.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/configuration.h"
 #include "core/ordered/leader_monitor.h"
@@ -40,9 +42,7 @@
 #include "core/ordered/readmission.h"
 #include "core/ordered/view_state.h"
 #include "core/ordered/voted_log.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
+#include "core/protocol/members.h"
 
 namespace distdb::ordered {
 

@@ -4,10 +4,10 @@
 
 #include <string>
 
-#include "core/digest.h"
-#include "core/next_members.h"
+#include "core/base/digest.h"
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/quorums.h"
+#include "core/protocol/next_members.h"
 
 namespace distdb::ordered {
 namespace {

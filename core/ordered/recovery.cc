@@ -11,10 +11,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
-#include "core/digest.h"
-#include "core/foreign_record.h"
-#include "core/little_endian.h"
-#include "core/members.h"
+#include "core/base/digest.h"
+#include "core/base/little_endian.h"
+#include "core/base/types.h"
 #include "core/numbers.h"
 #include "core/ordered/checkpoint_header.h"
 #include "core/ordered/choice.h"
@@ -22,8 +21,9 @@
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
+#include "core/protocol/foreign_record.h"
+#include "core/protocol/members.h"
 #include "core/snapshot/snapshot.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 namespace {

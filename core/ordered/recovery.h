@@ -16,17 +16,17 @@
 
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "core/base/payload.h"
 #include "core/config.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/ordered/chain.h"
 #include "core/ordered/configuration.h"
 #include "core/ordered/draft.h"
 #include "core/ordered/entry_validator.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
+#include "core/protocol/record.h"
 
 namespace distdb::ordered {
 

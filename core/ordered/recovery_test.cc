@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "core/base/little_endian.h"
 #include "core/event.h"
-#include "core/little_endian.h"
 #include "core/ordered/checkpoint_header.h"
 #include "core/ordered/component_test_util.h"
 #include "core/ordered/engine.h"

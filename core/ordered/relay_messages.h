@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
-#include "core/message.h"
 #include "core/ordered/choice.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 

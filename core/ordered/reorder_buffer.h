@@ -13,12 +13,12 @@
 #include <optional>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
 #include "core/config.h"
-#include "core/knob.h"
-#include "core/message.h"
+#include "core/consensus/index.h"
 #include "core/ordered/limits.h"
-#include "core/sequence/index.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 

@@ -9,13 +9,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/config.h"
-#include "core/digest_signer.h"
 #include "core/ordered/engine.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/test_util.h"
+#include "core/protocol/digest_signer.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/knob.h"
+#include "core/base/knob.h"
+#include "core/base/types.h"
 #include "core/ordered/proofs.h"
 #include "core/store/entries_codec.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 namespace {

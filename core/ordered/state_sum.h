@@ -20,7 +20,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
+#include "core/base/digest.h"
 
 namespace distdb::ordered {
 
@@ -37,7 +37,7 @@ class StateSum {
   // To be called once.
   Digest Finish();
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(early_, changes_, folded_changes_, compacted_, folded_, open_,

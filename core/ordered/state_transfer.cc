@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/knob.h"
-#include "core/largest.h"
+#include "core/base/knob.h"
+#include "core/base/largest.h"
 #include "core/numbers.h"
 #include "core/ordered/checkpoint_store.h"
 #include "core/ordered/messages.h"

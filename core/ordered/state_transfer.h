@@ -16,18 +16,18 @@
 #include <map>
 #include <vector>
 
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
 #include "core/ordered/attestations.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/state_sum.h"
-#include "core/payload.h"
-#include "core/sequence/index.h"
+#include "core/protocol/message.h"
 #include "core/snapshot/value_fetcher.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

@@ -9,10 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "core/ordered/inspector.h"
 #include "core/ordered/proofs.h"
-#include "core/signer.h"
+#include "core/protocol/signer.h"
 #include "core/store/batch.h"
 #include "core/testing/changing_cluster.h"
 #include "core/testing/cluster.h"

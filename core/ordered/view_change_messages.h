@@ -11,14 +11,14 @@
 #include <utility>
 #include <vector>
 
-#include "core/fields.h"
-#include "core/node_set.h"
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/node_state.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/quorums.h"
-#include "core/payload.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

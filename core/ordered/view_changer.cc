@@ -9,14 +9,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
-#include "core/fields.h"
+#include "core/base/check.h"
+#include "core/base/fields.h"
+#include "core/consensus/index.h"
 #include "core/numbers.h"
 #include "core/ordered/draft.h"
 #include "core/ordered/equivocation.h"
 #include "core/ordered/legacy.h"
 #include "core/ordered/messages.h"
-#include "core/sequence/index.h"
 
 namespace distdb::ordered {
 

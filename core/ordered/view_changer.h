@@ -24,11 +24,12 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/little_endian.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/fields.h"
-#include "core/little_endian.h"
-#include "core/message.h"
-#include "core/node_set.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/leader_monitor.h"
 #include "core/ordered/log_fetcher.h"
@@ -42,8 +43,7 @@
 #include "core/ordered/view_state.h"
 #include "core/ordered/voted_log.h"
 #include "core/ordered/wal.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb::ordered {
 

@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/base/node_set.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "core/event.h"
-#include "core/node_set.h"
 #include "core/ordered/engine.h"
 #include "core/ordered/liar.h"
 #include "core/ordered/messages.h"

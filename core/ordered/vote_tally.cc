@@ -7,8 +7,8 @@
 #include <functional>
 #include <span>
 
-#include "core/check.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/node_set.h"
 
 namespace distdb::ordered {
 

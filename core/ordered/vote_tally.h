@@ -17,15 +17,15 @@
 #include <deque>
 #include <vector>
 
-#include "core/digest.h"
-#include "core/fields.h"
+#include "core/base/digest.h"
+#include "core/base/fields.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/configuration.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/quorums.h"
 #include "core/ordered/voted_log.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

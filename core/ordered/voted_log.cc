@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "core/check.h"
-#include "core/digest.h"
+#include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/base/payload.h"
 #include "core/ordered/entry_digests.h"
-#include "core/payload.h"
 
 namespace distdb::ordered {
 

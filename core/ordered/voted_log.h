@@ -41,18 +41,18 @@
 #include <memory>
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/types.h"
 #include "core/config.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
-#include "core/fields.h"
 #include "core/ordered/chain.h"
 #include "core/ordered/choice.h"
 #include "core/ordered/draft.h"
 #include "core/ordered/entry_validator.h"
 #include "core/ordered/proofs.h"
 #include "core/ordered/recovery.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

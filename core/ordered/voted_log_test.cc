@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "core/ordered/component_test_util.h"
 
 namespace distdb::ordered {

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/numbers.h"
 
 namespace distdb::ordered {

@@ -13,7 +13,11 @@
 #include <map>
 #include <optional>
 
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/config.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
 #include "core/journal.h"
 #include "core/ordered/draft.h"
@@ -22,13 +26,9 @@
 #include "core/ordered/quorums.h"
 #include "core/ordered/view_state.h"
 #include "core/ordered/voted_log.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
+#include "core/protocol/record.h"
 #include "core/snapshot/snapshot_writer.h"
 #include "core/snapshot/value_fetcher.h"
-#include "core/types.h"
 
 namespace distdb::ordered {
 

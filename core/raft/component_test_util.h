@@ -9,9 +9,12 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/config.h"
+#include "core/consensus/index.h"
 #include "core/effects.h"
 #include "core/numbers.h"
+#include "core/protocol/record.h"
 #include "core/raft/election.h"
 #include "core/raft/election_timer.h"
 #include "core/raft/follower.h"
@@ -24,9 +27,6 @@
 #include "core/raft/snapshot_receiver.h"
 #include "core/raft/snapshot_sender.h"
 #include "core/raft/snapshotter.h"
-#include "core/record.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/check.h"
-#include "core/message.h"
+#include "core/base/check.h"
+#include "core/protocol/message.h"
 #include "core/raft/wal.h"
 
 namespace distdb::raft {

@@ -30,8 +30,11 @@
 
 #include <cstdint>
 
+#include "core/base/node_set.h"
+#include "core/base/rare_event.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/effects.h"
-#include "core/node_set.h"
 #include "core/raft/election_timer.h"
 #include "core/raft/hard_state.h"
 #include "core/raft/messages.h"
@@ -41,9 +44,6 @@
 #include "core/raft/reconfiguration.h"
 #include "core/raft/replication.h"
 #include "core/raft/snapshot_sender.h"
-#include "core/rare_event.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

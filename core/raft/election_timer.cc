@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/check.h"
-#include "core/mix.h"
+#include "core/base/check.h"
+#include "core/base/mix.h"
 
 namespace distdb::raft {
 namespace {

@@ -14,9 +14,9 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/raft/node_state.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

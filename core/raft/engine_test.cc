@@ -6,12 +6,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/payload.h"
+#include "core/consensus/log.h"
 #include "core/etcd/apply.h"
-#include "core/message.h"
-#include "core/payload.h"
+#include "core/protocol/message.h"
 #include "core/raft/messages.h"
 #include "core/raft/snapshot_header.h"
-#include "core/sequence/log.h"
 #include "core/store/value_factory.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"

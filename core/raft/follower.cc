@@ -4,11 +4,11 @@
 #include <optional>
 #include <utility>
 
-#include "core/check.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/node_set.h"
+#include "core/consensus/log.h"
 #include "core/numbers.h"
 #include "core/raft/messages.h"
-#include "core/sequence/log.h"
 
 namespace distdb::raft {
 

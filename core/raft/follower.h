@@ -7,12 +7,12 @@
 #ifndef DISTDB_CORE_RAFT_FOLLOWER_H_
 #define DISTDB_CORE_RAFT_FOLLOWER_H_
 
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/effects.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "core/raft/node_state.h"
 #include "core/raft/raft_log.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

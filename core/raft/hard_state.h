@@ -30,12 +30,12 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/effects.h"
 #include "core/raft/messages.h"
 #include "core/raft/wal.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/config.h"
 #include "core/event.h"
-#include "core/members.h"
+#include "core/protocol/members.h"
 #include "core/raft/engine.h"
 #include "core/raft/test_util.h"
 #include "core/replica.h"

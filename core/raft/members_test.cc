@@ -1,4 +1,4 @@
-#include "core/members.h"
+#include "core/protocol/members.h"
 
 #include <cstdint>
 #include <deque>

@@ -11,11 +11,11 @@
 #include <string>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/members.h"
-#include "core/node_set.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
+#include "core/consensus/log.h"
+#include "core/protocol/members.h"
 
 namespace distdb::raft {
 
@@ -50,7 +50,7 @@ class Membership {
   void Cut(Index from);
   void Apply(Index up_to);
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(lists_, others_);

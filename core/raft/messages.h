@@ -9,11 +9,11 @@
 
 #include <cstdint>
 
-#include "core/message.h"
+#include "core/consensus/index.h"
+#include "core/consensus/messages.h"
 #include "core/numbers.h"
-#include "core/record.h"
-#include "core/sequence/index.h"
-#include "core/sequence/messages.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 
 namespace distdb::raft {
 

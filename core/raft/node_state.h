@@ -9,19 +9,19 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
+#include "core/consensus/compactor.h"
+#include "core/consensus/index.h"
+#include "core/consensus/links.h"
+#include "core/consensus/proposal_queue.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/protocol/message.h"
 #include "core/raft/hard_state.h"
 #include "core/raft/membership.h"
 #include "core/raft/raft_log.h"
 #include "core/raft/wal.h"
-#include "core/sequence/compactor.h"
-#include "core/sequence/index.h"
-#include "core/sequence/links.h"
-#include "core/sequence/proposal_queue.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

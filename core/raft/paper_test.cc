@@ -12,14 +12,14 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/config.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "core/raft/engine.h"
 #include "core/raft/messages.h"
-#include "core/record.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
 #include "gtest/gtest.h"
 
 namespace distdb::raft {

@@ -7,15 +7,15 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "core/fault.h"
-#include "core/little_endian.h"
-#include "core/members.h"
-#include "core/node_set.h"
+#include "core/base/little_endian.h"
+#include "core/base/node_set.h"
 #include "core/numbers.h"
+#include "core/protocol/fault.h"
+#include "core/protocol/members.h"
+#include "core/protocol/way.h"
 #include "core/raft/raft_log.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
-#include "core/way.h"
 
 namespace distdb::raft {
 

@@ -9,17 +9,17 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/consensus/log.h"
+#include "core/consensus/proposal_queue.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/payload.h"
+#include "core/protocol/message.h"
 #include "core/raft/hard_state.h"
 #include "core/raft/node_state.h"
 #include "core/raft/reconfiguration.h"
 #include "core/raft/replication.h"
 #include "core/replicator.h"
-#include "core/sequence/log.h"
-#include "core/sequence/proposal_queue.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

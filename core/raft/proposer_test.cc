@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/raft/component_test_util.h"
 
 namespace distdb::raft {

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/check.h"
-#include "core/digest.h"
+#include "core/base/check.h"
+#include "core/base/digest.h"
 #include "core/raft/messages.h"
 
 namespace distdb::raft {

@@ -26,16 +26,16 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/types.h"
 #include "core/config.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
-#include "core/fields.h"
 #include "core/raft/membership.h"
 #include "core/raft/recovery.h"
 #include "core/raft/snapshot_header.h"
 #include "core/raft/wal.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

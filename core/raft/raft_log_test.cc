@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/raft/component_test_util.h"
 
 namespace distdb::raft {

@@ -6,9 +6,9 @@
 #include <optional>
 #include <utility>
 
-#include "core/check.h"
-#include "core/knob.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
+#include "core/base/node_set.h"
 
 namespace distdb::raft {
 

@@ -15,12 +15,12 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/effects.h"
 #include "core/raft/messages.h"
 #include "core/raft/node_state.h"
 #include "core/raft/replication.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

@@ -5,12 +5,12 @@
 #include <tuple>
 #include <utility>
 
-#include "core/check.h"
-#include "core/message.h"
-#include "core/next_members.h"
-#include "core/payload.h"
+#include "core/base/check.h"
+#include "core/base/payload.h"
+#include "core/consensus/messages.h"
+#include "core/protocol/message.h"
+#include "core/protocol/next_members.h"
 #include "core/raft/messages.h"
-#include "core/sequence/messages.h"
 
 namespace distdb::raft {
 

@@ -21,15 +21,15 @@
 
 #include <optional>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/effects.h"
-#include "core/members.h"
-#include "core/node_set.h"
+#include "core/protocol/members.h"
 #include "core/raft/election_timer.h"
 #include "core/raft/node_state.h"
 #include "core/raft/replication.h"
 #include "core/raft/wal.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

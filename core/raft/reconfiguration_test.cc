@@ -4,7 +4,7 @@
 
 #include "core/config.h"
 #include "core/event.h"
-#include "core/next_members.h"
+#include "core/protocol/next_members.h"
 #include "core/raft/component_test_util.h"
 #include "core/raft/messages.h"
 #include "core/testing/changing_cluster.h"

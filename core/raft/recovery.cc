@@ -9,10 +9,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
-#include "core/foreign_record.h"
+#include "core/base/types.h"
 #include "core/numbers.h"
+#include "core/protocol/foreign_record.h"
 #include "core/snapshot/snapshot.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 namespace {

@@ -9,11 +9,11 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "core/config.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
+#include "core/protocol/record.h"
 #include "core/raft/messages.h"
 #include "core/raft/snapshot_header.h"
-#include "core/record.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
 
 namespace distdb::raft {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/raft/component_test_util.h"
 #include "core/raft/engine.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 namespace {

@@ -6,8 +6,8 @@
 #include <functional>
 #include <utility>
 
-#include "core/check.h"
-#include "core/knob.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
 
 namespace distdb::raft {
 namespace {

@@ -19,17 +19,17 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
-#include "core/fields.h"
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/protocol/message.h"
 #include "core/raft/messages.h"
 #include "core/raft/node_state.h"
 #include "core/raft/raft_log.h"
 #include "core/raft/snapshot_sender.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

@@ -2,11 +2,11 @@
 
 #include <gtest/gtest.h>
 
-#include "core/members.h"
-#include "core/node_set.h"
-#include "core/payload.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/protocol/members.h"
 #include "core/raft/component_test_util.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 namespace {

@@ -17,13 +17,13 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/little_endian.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/little_endian.h"
-#include "core/members.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
+#include "core/protocol/members.h"
 #include "core/raft/messages.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

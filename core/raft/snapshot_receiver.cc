@@ -4,11 +4,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
-#include "core/fault.h"
-#include "core/knob.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
+#include "core/base/node_set.h"
 #include "core/numbers.h"
+#include "core/protocol/fault.h"
 #include "core/raft/messages.h"
 
 namespace distdb::raft {

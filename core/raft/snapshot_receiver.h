@@ -15,14 +15,14 @@
 #include <map>
 #include <vector>
 
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/payload.h"
+#include "core/protocol/message.h"
 #include "core/raft/node_state.h"
 #include "core/raft/snapshot_header.h"
 #include "core/snapshot/snapshot_writer.h"
 #include "core/snapshot/value_fetcher.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

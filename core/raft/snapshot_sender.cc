@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
-#include "core/knob.h"
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
+#include "core/base/node_set.h"
+#include "core/protocol/message.h"
 #include "core/raft/messages.h"
 
 namespace distdb::raft {

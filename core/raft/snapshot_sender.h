@@ -17,13 +17,13 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/types.h"
+#include "core/consensus/index.h"
 #include "core/effects.h"
+#include "core/protocol/record.h"
 #include "core/raft/node_state.h"
 #include "core/raft/snapshot_header.h"
 #include "core/raft/snapshotter.h"
-#include "core/record.h"
-#include "core/sequence/index.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

@@ -5,12 +5,12 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/payload.h"
 #include "core/config.h"
-#include "core/members.h"
-#include "core/payload.h"
+#include "core/consensus/index.h"
+#include "core/consensus/log.h"
+#include "core/protocol/members.h"
 #include "core/raft/messages.h"
-#include "core/sequence/index.h"
-#include "core/sequence/log.h"
 
 namespace distdb::raft {
 

@@ -13,15 +13,15 @@
 #include <utility>
 
 #include "absl/types/span.h"
+#include "core/base/types.h"
+#include "core/consensus/compactor.h"
 #include "core/effects.h"
+#include "core/protocol/record.h"
+#include "core/protocol/streams.h"
 #include "core/raft/node_state.h"
 #include "core/raft/snapshot_header.h"
 #include "core/raft/snapshot_receiver.h"
-#include "core/record.h"
-#include "core/sequence/compactor.h"
 #include "core/snapshot/snapshot_writer.h"
-#include "core/streams.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/numbers.h"
 
 namespace distdb::raft {

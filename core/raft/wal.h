@@ -13,15 +13,15 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/types.h"
 #include "core/config.h"
+#include "core/consensus/log.h"
 #include "core/effects.h"
 #include "core/journal.h"
+#include "core/protocol/record.h"
 #include "core/raft/messages.h"
-#include "core/record.h"
-#include "core/sequence/log.h"
 #include "core/snapshot/snapshot_writer.h"
 #include "core/snapshot/value_fetcher.h"
-#include "core/types.h"
 
 namespace distdb::raft {
 

@@ -7,7 +7,7 @@
 #include <functional>
 #include <utility>
 
-#include "core/entry_format.h"
+#include "core/protocol/entry_format.h"
 #include "core/read/replica_status.h"
 #include "core/replica.h"
 #include "core/replica/health.h"

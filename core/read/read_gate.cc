@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/apply/permits.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/store/restore_state.h"
 
 namespace distdb {

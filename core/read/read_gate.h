@@ -29,11 +29,11 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
+#include "core/client/command.h"
 #include "core/read/replica_status.h"
 #include "core/read/store_view.h"
-#include "core/types.h"
-#include "core/value.h"
 
 namespace distdb {
 

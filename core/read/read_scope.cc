@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/apply/permits.h"
-#include "core/check.h"
-#include "core/key_prefix.h"
+#include "core/base/check.h"
+#include "core/base/key_prefix.h"
 
 namespace distdb {
 

@@ -6,7 +6,7 @@
 #define DISTDB_CORE_READ_READ_SCOPE_H_
 
 #include "absl/status/status.h"
-#include "core/grants.h"
+#include "core/protocol/grants.h"
 #include "core/store/user.h"
 
 namespace distdb {

@@ -11,12 +11,12 @@
 #include <set>
 
 #include "absl/status/status.h"
+#include "core/base/types.h"
 #include "core/read/read_scope.h"
 #include "core/store/auth_table.h"
 #include "core/store/history.h"
 #include "core/store/store.h"
 #include "core/store/user.h"
-#include "core/types.h"
 
 namespace distdb {
 
@@ -36,7 +36,7 @@ class ReplicaStatus {
 
   // Whether the node still reads or replays its log.
   virtual bool IsLoading() const = 0;
-  // False at a member without a grant (core/grants.h).
+  // False at a member without a grant (core/protocol/grants.h).
   virtual bool ServesData() const = 0;
   // Null: its clients may read all keys. Valid until the replica's next step.
   virtual const ReadScope* Scope() const { return nullptr; }
@@ -50,7 +50,7 @@ class ReplicaStatus {
   // Whether the mode orders all writes in one log, and so has transactions. This never changes.
   virtual bool HasLog() const = 0;
   virtual bool HasGrants() const = 0;
-  // Of the first entry of the log, and of new ones (core/entry_format.h).
+  // Of the first entry of the log, and of new ones (core/protocol/entry_format.h).
   virtual uint32_t FirstFormat() const = 0;
   virtual uint32_t Format() const = 0;
   virtual Duration RequestTimeout() const = 0;

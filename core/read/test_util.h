@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/entry_format.h"
+#include "core/protocol/entry_format.h"
 #include "core/read/replica_status.h"
 #include "core/store/store.h"
 

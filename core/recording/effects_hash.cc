@@ -3,12 +3,12 @@
 #include <cstddef>
 
 #include "absl/strings/str_format.h"
-#include "core/digest.h"
-#include "core/fields.h"
+#include "core/base/digest.h"
+#include "core/base/fields.h"
+#include "core/base/payload.h"
 #include "core/log/crc32c.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/value_fields.h"
+#include "core/protocol/record.h"
+#include "core/protocol/value_fields.h"
 
 namespace distdb {
 namespace {

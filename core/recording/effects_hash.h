@@ -15,8 +15,8 @@
 #include <cstdint>
 #include <string>
 
+#include "core/base/mix.h"
 #include "core/effects.h"
-#include "core/mix.h"
 
 namespace distdb {
 

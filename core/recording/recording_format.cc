@@ -1,6 +1,6 @@
 #include "core/recording/recording_format.h"
 
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 
 namespace distdb {
 

@@ -31,7 +31,7 @@
 // left that could: GONE names them. So the entries are those of the moment of
 // START.
 //
-// Fields are encoded as core/fields.h says. A frame's header has a checksum of
+// Fields are encoded as core/base/fields.h says. A frame's header has a checksum of
 // its own, and one of the bytes behind it, and is chained to the frame before:
 // the seal of the first one's is that of the preamble, and `unsynced` is 0,
 // since nobody promises that a recording is on disk. README.md says what is
@@ -48,7 +48,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/config.h"
-#include "core/value_fields.h"
+#include "core/protocol/value_fields.h"
 
 namespace distdb {
 

@@ -4,13 +4,13 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "core/fields.h"
-#include "core/little_endian.h"
+#include "core/base/fields.h"
+#include "core/base/little_endian.h"
 #include "core/log/crc32c.h"
 #include "core/log/log_format.h"
+#include "core/protocol/value_fields.h"
 #include "core/store/entries_codec.h"
 #include "core/store/store.h"
-#include "core/value_fields.h"
 
 namespace distdb {
 

@@ -32,7 +32,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "core/event.h"
 #include "core/recording/recording_format.h"
 #include "core/recording/signer_answers.h"

@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "core/check.h"
-#include "core/fields.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/fields.h"
+#include "core/base/little_endian.h"
 #include "core/log/crc32c.h"
 #include "core/log/log_format.h"
-#include "core/value_fields.h"
+#include "core/protocol/value_fields.h"
 
 namespace distdb {
 

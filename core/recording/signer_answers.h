@@ -10,9 +10,9 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/little_endian.h"
-#include "core/signer.h"
-#include "core/types.h"
+#include "core/base/little_endian.h"
+#include "core/base/types.h"
+#include "core/protocol/signer.h"
 
 namespace distdb {
 

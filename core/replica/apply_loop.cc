@@ -6,9 +6,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/check.h"
-#include "core/entry_format.h"
-#include "core/grants.h"
+#include "core/base/check.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/grants.h"
 #include "core/replica/protocol.h"
 #include "core/store/entries_codec.h"
 #include "core/store/value_factory.h"

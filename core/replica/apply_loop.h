@@ -20,19 +20,19 @@
 
 #include "absl/status/statusor.h"
 #include "core/apply/ordered_batch.h"
+#include "core/base/sliced.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
 #include "core/config.h"
 #include "core/effects.h"
+#include "core/protocol/state_marks.h"
 #include "core/replica/write_queue.h"
 #include "core/replicator.h"
-#include "core/sliced.h"
-#include "core/state_marks.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
 #include "core/store/slicer.h"
 #include "core/store/store.h"
 #include "core/transfer/recovery.h"
-#include "core/types.h"
-#include "core/value.h"
 
 namespace distdb {
 

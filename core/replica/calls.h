@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/answer.h"
-#include "core/command.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/client/answer.h"
+#include "core/client/command.h"
 
 namespace distdb {
 

@@ -9,11 +9,12 @@
 #include <optional>
 
 #include "absl/status/status.h"
-#include "core/command.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/payload.h"
+#include "core/protocol/message.h"
 #include "core/replica/expiry_scheduler.h"
 #include "core/replica/read_queue.h"
 #include "core/replica/timekeeper.h"
@@ -23,7 +24,6 @@
 #include "core/store/store.h"
 #include "core/testing/cluster.h"
 #include "core/transfer/recovery.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -12,7 +12,7 @@
 
 #include <algorithm>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb {
 

@@ -5,13 +5,13 @@
 #include <optional>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/client/transaction.h"
 #include "core/etcd/apply.h"
 #include "core/replica/protocol.h"
 #include "core/store/batch.h"
 #include "core/store/entry.h"
 #include "core/store/history.h"
-#include "core/transaction.h"
 
 namespace distdb {
 namespace {

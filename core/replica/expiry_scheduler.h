@@ -17,13 +17,13 @@
 #include <cstdint>
 #include <utility>
 
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/replica/timekeeper.h"
 #include "core/replica/write_queue.h"
 #include "core/replicator.h"
 #include "core/store/store.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
-#include "core/knob.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
 #include "core/replica/protocol.h"
 
 namespace distdb {

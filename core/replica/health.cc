@@ -5,8 +5,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/fault.h"
 #include "core/modes.h"
+#include "core/protocol/fault.h"
 #include "core/replicator.h"
 #include "core/transfer/server.h"
 #include "core/transfer/transfer.h"

@@ -13,10 +13,10 @@
 
 #include <optional>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/replica.h"
 #include "core/replicator.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -16,9 +16,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/etcd/apply.h"
 #include "core/store/leases.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "core/replica.h"
 #include "core/store/auth_table.h"
 #include "core/store/store.h"

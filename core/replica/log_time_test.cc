@@ -4,9 +4,9 @@
 
 #include <cstdint>
 
+#include "core/base/types.h"
 #include "core/replica/timekeeper.h"
 #include "core/store/store.h"
-#include "core/types.h"
 
 namespace distdb {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "core/config.h"
-#include "core/members.h"
+#include "core/protocol/members.h"
 #include "core/replicator.h"
 
 namespace distdb {

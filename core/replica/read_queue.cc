@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/answer.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/client/answer.h"
 #include "core/store/entry.h"
 
 namespace distdb {

@@ -19,17 +19,17 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/memory_use.h"
+#include "core/protocol/memory_use.h"
 #include "core/replica/deadline_order.h"
 #include "core/replica/timekeeper.h"
 #include "core/replicator.h"
 #include "core/store/store.h"
 #include "core/transfer/recovery.h"
-#include "core/types.h"
 
 namespace distdb {
 

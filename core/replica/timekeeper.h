@@ -20,13 +20,13 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/node_set.h"
 #include "core/store/clocks.h"
 #include "core/store/hybrid_clock.h"
 #include "core/store/log_clock.h"
 #include "core/store/store.h"
-#include "core/types.h"
 
 namespace distdb {
 

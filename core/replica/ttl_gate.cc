@@ -4,8 +4,8 @@
 #include <utility>
 #include <variant>
 
-#include "core/answer.h"
-#include "core/memory_use.h"
+#include "core/client/answer.h"
+#include "core/protocol/memory_use.h"
 #include "core/replica/write_checks.h"
 
 namespace distdb {

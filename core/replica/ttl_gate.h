@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/replica/timekeeper.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -10,13 +10,13 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/answer.h"
 #include "core/apply/operations.h"
+#include "core/base/types.h"
+#include "core/client/answer.h"
 #include "core/etcd/apply.h"
 #include "core/store/batch.h"
 #include "core/store/entry.h"
 #include "core/store/transaction_codec.h"
-#include "core/types.h"
 
 namespace distdb {
 namespace {

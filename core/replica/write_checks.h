@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/command.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 #include "core/config.h"
 #include "core/store/store.h"
-#include "core/transaction.h"
 
 namespace distdb {
 

@@ -7,8 +7,8 @@
 #include <cstddef>
 #include <variant>
 
-#include "core/command.h"
-#include "core/transaction.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 
 namespace distdb {
 

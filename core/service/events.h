@@ -5,10 +5,10 @@
 
 #include <cstddef>
 
+#include "core/base/value.h"
 #include "core/service/messages.h"
 #include "core/store/history.h"
 #include "core/store/store.h"
-#include "core/value.h"
 
 namespace distdb::service {
 

@@ -1,6 +1,6 @@
 #include "core/service/health.h"
 
-#include "core/command.h"
+#include "core/client/command.h"
 
 namespace distdb::service {
 

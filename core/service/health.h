@@ -7,9 +7,9 @@
 #ifndef DISTDB_CORE_SERVICE_HEALTH_H_
 #define DISTDB_CORE_SERVICE_HEALTH_H_
 
+#include "core/base/types.h"
 #include "core/service/host.h"
 #include "core/service/steps.h"
-#include "core/types.h"
 
 namespace distdb::service {
 

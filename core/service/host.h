@@ -12,10 +12,10 @@
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
+#include "core/base/types.h"
 #include "core/etcd/read.h"
 #include "core/read/replica_status.h"
 #include "core/service/messages.h"
-#include "core/types.h"
 
 namespace distdb::service {
 

@@ -4,8 +4,8 @@
 
 #include <cstdint>
 
+#include "core/base/types.h"
 #include "core/service/test_util.h"
-#include "core/types.h"
 
 namespace distdb::service {
 namespace {

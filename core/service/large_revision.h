@@ -14,11 +14,11 @@
 #include <memory>
 
 #include "absl/status/status.h"
+#include "core/base/types.h"
 #include "core/read/read_gate.h"
 #include "core/service/host.h"
 #include "core/service/messages.h"
 #include "core/service/pace.h"
-#include "core/types.h"
 
 namespace distdb::service {
 

@@ -12,8 +12,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/transaction.h"
 #include "core/etcd/apply.h"
-#include "core/transaction.h"
 
 namespace distdb {
 namespace {

@@ -33,13 +33,13 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "core/command.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/etcd/request.h"
 #include "core/membership/weak_quorum.h"
-#include "core/node_set.h"
 #include "core/service/pending_copies.h"
 #include "core/store/store.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -2,10 +2,10 @@
 
 #include <string>
 
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/etcd/apply.h"
 #include "core/membership/weak_quorum.h"
-#include "core/types.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

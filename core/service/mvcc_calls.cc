@@ -13,15 +13,15 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/entry_format.h"
+#include "core/client/transaction.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/read.h"
+#include "core/protocol/entry_format.h"
 #include "core/service/permissions.h"
 #include "core/service/validate.h"
 #include "core/store/history.h"
 #include "core/store/leases.h"
 #include "core/store/slicer.h"
-#include "core/transaction.h"
 
 namespace distdb::service {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/knob.h"
+#include "core/base/knob.h"
 #include "core/service/stall.h"
 #include "core/store/history.h"
 

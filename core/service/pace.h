@@ -16,9 +16,9 @@
 #include <cstddef>
 #include <memory>
 
+#include "core/base/types.h"
 #include "core/read/store_view.h"
 #include "core/service/host.h"
-#include "core/types.h"
 
 namespace distdb::service {
 

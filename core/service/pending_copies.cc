@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "core/apply/operations.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/request.h"
 

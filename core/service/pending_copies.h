@@ -2,7 +2,7 @@
 //
 // An MVCC history keeps each version whole. So APPEND, SETRANGE, RENAME, EXPIRE, PERSIST and
 // a put with ignore_value duplicate a value, which may itself still be in flight. Without a
-// history, APPEND and SETRANGE still move a stored value (core/value.h) into memory.
+// history, APPEND and SETRANGE still move a stored value (core/base/value.h) into memory.
 
 #ifndef DISTDB_CORE_SERVICE_PENDING_COPIES_H_
 #define DISTDB_CORE_SERVICE_PENDING_COPIES_H_
@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/event.h"
 #include "core/store/store.h"
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <functional>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/etcd/request.h"
 #include "core/service/host.h"
 #include "core/service/messages.h"

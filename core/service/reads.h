@@ -6,7 +6,7 @@
 
 #include <utility>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/read/read_gate.h"
 #include "core/service/host.h"
 #include "core/service/steps.h"

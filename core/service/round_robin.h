@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "core/knob.h"
+#include "core/base/knob.h"
 #include "core/read/read_gate.h"
 #include "core/service/host.h"
 

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
 #include "core/etcd/refusals.h"
-#include "core/knob.h"
 #include "core/service/events.h"
 
 namespace distdb::service {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/service/pace.h"
 #include "core/service/stall.h"
 #include "core/service/test_util.h"

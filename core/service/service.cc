@@ -11,8 +11,8 @@
 
 #include "absl/status/status.h"
 #include "core/apply/permits.h"
-#include "core/entry_format.h"
 #include "core/etcd/read.h"
+#include "core/protocol/entry_format.h"
 #include "core/service/permissions.h"
 #include "core/service/plain_support.h"
 #include "core/service/validate.h"

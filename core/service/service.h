@@ -23,7 +23,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/service/health.h"
@@ -36,7 +37,6 @@
 #include "core/service/steps.h"
 #include "core/service/watches.h"
 #include "core/store/user.h"
-#include "core/types.h"
 
 namespace distdb::service {
 

@@ -5,7 +5,7 @@
 #include <tuple>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::service {
 namespace {

@@ -4,7 +4,7 @@
 #ifndef DISTDB_CORE_SERVICE_STALL_H_
 #define DISTDB_CORE_SERVICE_STALL_H_
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb::service {
 

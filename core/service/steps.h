@@ -18,13 +18,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/etcd/apply.h"
 #include "core/event.h"
 #include "core/read/read_gate.h"
 #include "core/service/host.h"
 #include "core/store/user.h"
-#include "core/types.h"
 
 namespace distdb::service {
 

@@ -11,7 +11,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/etcd/refusals.h"
 #include "core/store/restore_state.h"
 

@@ -14,7 +14,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/etcd/request.h"
 
 namespace distdb::service {

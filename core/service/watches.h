@@ -29,13 +29,13 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/service/host.h"
 #include "core/service/large_revision.h"
 #include "core/service/messages.h"
 #include "core/service/round_robin.h"
 #include "core/service/watch_index.h"
 #include "core/store/history.h"
-#include "core/types.h"
 
 namespace distdb::service {
 

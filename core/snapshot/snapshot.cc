@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 
 namespace distdb {
 namespace {

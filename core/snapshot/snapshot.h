@@ -29,9 +29,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

@@ -32,7 +32,7 @@
 #include <utility>
 
 #include "core/log/index_record.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

@@ -28,14 +28,14 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "core/base/fields.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/fields.h"
 #include "core/journal.h"
-#include "core/payload.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "core/snapshot/snapshot_pace.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/journal.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/record.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

@@ -9,17 +9,17 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/node_set.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "core/replicator.h"
 #include "core/snapshot/value_repair.h"
 #include "core/snapshot/value_server.h"
 #include "core/store/store.h"
-#include "core/types.h"
-#include "core/value.h"
 
 namespace distdb {
 

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "core/check.h"
-#include "core/knob.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
 #include "core/snapshot/value_messages.h"
 #include "core/store/entries_codec.h"
 #include "core/store/value_factory.h"

@@ -21,19 +21,19 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "core/base/fields.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/fields.h"
 #include "core/journal.h"
-#include "core/message.h"
-#include "core/payload.h"
-#include "core/record.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "core/snapshot/snapshot_writer.h"
 #include "core/store/store.h"
 #include "core/store/value_walk.h"
-#include "core/types.h"
-#include "core/value.h"
 
 namespace distdb {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/fields.h"
+#include "core/base/fields.h"
 
 namespace distdb {
 

@@ -1,4 +1,4 @@
-// The messages by which nodes of modes raft and ordered fetch stored values (core/value.h).
+// The messages by which nodes of modes raft and ordered fetch stored values (core/base/value.h).
 //
 // A value is asked for by its digest, and verified by it. So it does not matter who sends it.
 
@@ -14,10 +14,10 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/digest.h"
 #include "core/config.h"
-#include "core/digest.h"
-#include "core/message.h"
 #include "core/payload_layout.h"
+#include "core/protocol/message.h"
 
 namespace distdb {
 

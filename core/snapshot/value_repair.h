@@ -17,14 +17,14 @@
 #include <optional>
 #include <string>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/protocol/message.h"
 #include "core/store/store.h"
 #include "core/store/value_walk.h"
-#include "core/types.h"
-#include "core/value.h"
 
 namespace distdb {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/snapshot/value_messages.h"
 #include "core/snapshot/value_server.h"
 #include "core/testing/cluster.h"

@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "core/fields.h"
-#include "core/knob.h"
+#include "core/base/fields.h"
+#include "core/base/knob.h"
 #include "core/snapshot/value_messages.h"
 
 namespace distdb {

@@ -17,15 +17,15 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/types.h"
+#include "core/base/value.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/record.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "core/replicator.h"
 #include "core/store/store.h"
 #include "core/store/value_walk.h"
-#include "core/types.h"
-#include "core/value.h"
 
 namespace distdb {
 

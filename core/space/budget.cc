@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::space {
 namespace {

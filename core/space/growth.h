@@ -5,7 +5,7 @@
 #ifndef DISTDB_CORE_SPACE_GROWTH_H_
 #define DISTDB_CORE_SPACE_GROWTH_H_
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/replica.h"
 #include "core/space/budget.h"
 

@@ -10,11 +10,11 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/types.h"
 #include "core/event.h"
 #include "core/log/segmented_log.h"
 #include "core/replica.h"
 #include "core/space/budget.h"
-#include "core/types.h"
 
 namespace distdb::space {
 

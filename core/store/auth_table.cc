@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
-#include "core/command.h"
+#include "core/base/check.h"
+#include "core/client/command.h"
 
 namespace distdb {
 namespace {

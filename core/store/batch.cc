@@ -6,8 +6,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/little_endian.h"
 #include "core/store/auth_table.h"
 #include "core/store/sized_reader.h"
 

@@ -25,8 +25,9 @@
 //   count     = 4 bytes                       0 … kBatchMutationsMax
 //   mutation  = … | 0x03 transaction          see transaction_codec.h
 //
-// From entry format 4 on, a mutation or transaction may have an account (core/account.h). A batch
-// with any has its own version, and needs no transaction. A bit of the kind says which account:
+// From entry format 4 on, a mutation or transaction may have an account (core/client/account.h). A
+// batch with any has its own version, and needs no transaction. A bit of the kind says which
+// account:
 //
 //   version   = 0x05
 //   kind      = … | (kind + 0x80) account     another one than the batch's previous account
@@ -58,8 +59,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/account.h"
-#include "core/command.h"
+#include "core/client/account.h"
+#include "core/client/command.h"
 #include "core/payload_layout.h"
 #include "core/store/entry.h"
 #include "core/store/hybrid_clock.h"
@@ -187,7 +188,7 @@ class BatchBuilder {
   // The payload; the builder is empty again. Requires !empty().
   std::string Build(Timestamp timestamp);
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(body_, count_, account_at_, has_transactions_, has_expiries_);

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/store/hybrid_clock.h"
 #include "gtest/gtest.h"
 

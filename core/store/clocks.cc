@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "core/store/hybrid_clock.h"
 
 namespace distdb {

@@ -26,8 +26,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 
 namespace distdb {
 
@@ -77,7 +77,7 @@ class Clocks {
   Duration OwnOffset() const { return Offset(own_); }
   Duration OffsetOf(NodeId peer) const;
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(nodes_, now_, own_, told_, jumped_at_, counts_from_);

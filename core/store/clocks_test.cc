@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/store/hybrid_clock.h"
 #include "gtest/gtest.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/knob.h"
-#include "core/little_endian.h"
+#include "core/base/knob.h"
+#include "core/base/little_endian.h"
 #include "core/store/entry_codec.h"
 #include "core/store/entry_record.h"
 #include "core/store/past.h"

@@ -51,7 +51,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/payload_layout.h"
 #include "core/store/entry_codec.h"
 #include "core/store/store.h"

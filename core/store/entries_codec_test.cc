@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

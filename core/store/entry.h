@@ -13,11 +13,11 @@
 #include <tuple>
 
 #include "absl/strings/string_view.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
 #include "core/store/hybrid_clock.h"
 #include "core/store/lineage.h"
-#include "core/types.h"
-#include "core/value.h"
 
 namespace distdb {
 
@@ -29,7 +29,7 @@ struct Version {
   Seq seq;
   uint32_t index = 0;
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(timestamp, Hearsay{origin}, seq, index);

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/fields.h"
-#include "core/little_endian.h"
+#include "core/base/fields.h"
+#include "core/base/little_endian.h"
 #include "core/store/sized_reader.h"
 
 namespace distdb {

@@ -10,7 +10,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/log/crc32c.h"
 #include "core/store/varint.h"
 

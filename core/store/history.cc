@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/check.h"
-#include "core/knob.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
 #include "core/store/clocks.h"
 #include "core/store/entry_codec.h"
 #include "core/store/entry_record.h"

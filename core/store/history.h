@@ -34,13 +34,13 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
+#include "core/base/value.h"
 #include "core/store/history_retention.h"
 #include "core/store/key_growth.h"
 #include "core/store/lineage.h"
 #include "core/store/packed_changes.h"
 #include "core/store/split_set.h"
-#include "core/value.h"
 
 namespace distdb {
 

@@ -30,7 +30,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb {
 
@@ -91,7 +91,7 @@ class HybridClock {
   // The largest that was applied: a restart finds it again.
   Timestamp applied() const { return applied_; }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(latest_, applied_, has_seen_impossible_);

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/fields.h"
-#include "core/node_set.h"
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
 #include "core/store/entry.h"
 
 namespace distdb {

@@ -14,9 +14,9 @@
 
 #include <cstdint>
 
+#include "core/base/types.h"
 #include "core/store/clocks.h"
 #include "core/store/hybrid_clock.h"
-#include "core/types.h"
 
 namespace distdb {
 
@@ -35,7 +35,7 @@ class LogClock {
   // not known.
   Duration Offset(const Clocks& clocks) const;
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(time_, now_, is_set_);

@@ -4,7 +4,7 @@
 #include <new>
 
 #include "absl/types/span.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/log/crc32c.h"
 #include "core/store/entry_record.h"
 #include "core/store/varint.h"

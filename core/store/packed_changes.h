@@ -21,8 +21,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/value.h"
 #include "core/store/lineage.h"
-#include "core/value.h"
 
 namespace distdb {
 

@@ -25,10 +25,10 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/store/entry.h"
 #include "core/store/entry_codec.h"
 #include "core/store/restore_state.h"
-#include "core/types.h"
 
 namespace distdb {
 
@@ -142,7 +142,7 @@ class Past {
     next_change_ = 0;
   }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(number_, position_, time_, voter_clocks_, restore_, after_,

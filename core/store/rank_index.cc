@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "core/check.h"
-#include "core/knob.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
 
 namespace distdb {
 

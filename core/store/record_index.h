@@ -6,7 +6,7 @@
 #include <cstddef>
 
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/store/entry_record.h"
 #include "core/store/split_set.h"
 

@@ -1,4 +1,4 @@
-// Slicer: the budget of the coroutines (core/sliced.h) that apply log entries.
+// Slicer: the budget of the coroutines (core/base/sliced.h) that apply log entries.
 //
 // A few bytes of an entry can ask for work on millions of keys. That work pauses whenever a slice
 // is used up, and where it needs a stored value that is damaged. Where it pauses differs between
@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/knob.h"
-#include "core/sliced.h"
-#include "core/value.h"
+#include "core/base/knob.h"
+#include "core/base/sliced.h"
+#include "core/base/value.h"
 
 namespace distdb {
 

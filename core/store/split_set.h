@@ -17,7 +17,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/hash/hash.h"
 #include "absl/strings/string_view.h"
-#include "core/knob.h"
+#include "core/base/knob.h"
 
 namespace distdb {
 

@@ -36,8 +36,9 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
-#include "core/command.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/store/arrivals.h"
 #include "core/store/auth_table.h"
 #include "core/store/batch.h"
@@ -51,7 +52,6 @@
 #include "core/store/usage.h"
 #include "core/store/voter_clocks.h"
 #include "core/store/write_trace.h"
-#include "core/types.h"
 
 namespace distdb {
 
@@ -282,7 +282,7 @@ class Store {
     keeps_time_ = true;
   }
 
-  // All but the entries. See core/fields.h.
+  // All but the entries. See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(past_, time_, keeps_time_, forgotten_, voter_clocks_,

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <limits>
 
-#include "core/check.h"
-#include "core/command.h"
+#include "core/base/check.h"
+#include "core/client/command.h"
 
 namespace distdb {
 namespace {

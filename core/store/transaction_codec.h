@@ -9,7 +9,7 @@
 //
 // kind and options take 1 byte, counts and sizes 4, version, number and
 // milliseconds 8; little-endian. What a kind does not need is left out
-// (core/transaction.h), and milliseconds where the expiry has none. So one
+// (core/client/transaction.h), and milliseconds where the expiry has none. So one
 // transaction has exactly one encoding.
 //
 // Which values make sense, such as a decimal number, is not asked here: the
@@ -24,14 +24,14 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
+#include "core/client/transaction.h"
 #include "core/payload_layout.h"
 #include "core/store/sized_reader.h"
-#include "core/transaction.h"
 
 namespace distdb {
 
-// As in core/transaction.h; these point into a payload.
+// As in core/client/transaction.h; these point into a payload.
 struct GuardView {
   absl::string_view key;
   uint64_t version = 0;

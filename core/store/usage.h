@@ -14,7 +14,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/grants.h"
+#include "core/protocol/grants.h"
 
 namespace distdb {
 

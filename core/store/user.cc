@@ -9,7 +9,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
-#include "core/key_prefix.h"
+#include "core/base/key_prefix.h"
 #include "core/store/glob.h"
 
 namespace distdb {

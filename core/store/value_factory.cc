@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
-#include "core/check.h"
-#include "core/knob.h"
+#include "core/base/check.h"
+#include "core/base/knob.h"
 #include "core/log/crc32c.h"
 
 namespace distdb {

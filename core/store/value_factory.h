@@ -1,4 +1,4 @@
-// ValueFactory: makes stored values (core/value.h) of the bytes in one durable record.
+// ValueFactory: makes stored values (core/base/value.h) of the bytes in one durable record.
 //
 // From entry format 4 on, a value of kStoredBytesMin or more is stored if a client has written it
 // whole. One that APPEND or SETRANGE has computed is in no record, and stays plain bytes. So the
@@ -10,9 +10,9 @@
 #include <cstddef>
 
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/types.h"
-#include "core/value.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
 
 namespace distdb {
 

@@ -9,8 +9,8 @@
 #include <string>
 
 #include "absl/functional/function_ref.h"
+#include "core/base/value.h"
 #include "core/store/store.h"
-#include "core/value.h"
 
 namespace distdb {
 

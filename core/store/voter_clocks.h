@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/largest.h"
-#include "core/types.h"
+#include "core/base/largest.h"
+#include "core/base/types.h"
 
 namespace distdb {
 

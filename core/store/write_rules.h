@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/grants.h"
+#include "core/protocol/grants.h"
 #include "core/store/store.h"
 #include "core/store/value_factory.h"
 

@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/store/hybrid_clock.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "core/config.h"
-#include "core/entry_format.h"
-#include "core/members.h"
-#include "core/next_members.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/members.h"
+#include "core/protocol/next_members.h"
+#include "core/protocol/signer.h"
 #include "core/replicator.h"
-#include "core/signer.h"
 #include "core/testing/cluster.h"
 
 namespace distdb::testing {

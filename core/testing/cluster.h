@@ -27,13 +27,13 @@
 #include <tuple>
 #include <vector>
 
+#include "core/base/digest.h"
 #include "core/config.h"
-#include "core/digest.h"
-#include "core/digest_signer.h"
+#include "core/driver/held_back.h"
+#include "core/driver/owed_tick.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/held_back.h"
-#include "core/owed_tick.h"
+#include "core/protocol/digest_signer.h"
 #include "core/replica.h"
 
 namespace distdb::testing {

@@ -10,13 +10,13 @@
 #include <cstddef>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/store/hybrid_clock.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
 struct Collected {
-  // For a reply without it. Release beb9458 omits it until it has our HELLO (core/hello.h).
+  // For a reply without it. Release beb9458 omits it until it has our HELLO (protocol/hello.h).
   static Collected Unknown() { return {.newest = kTimestampsEnd}; }
 
   // Whether a missing tombstone can have superseded a write with this timestamp.

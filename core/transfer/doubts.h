@@ -32,12 +32,12 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/command.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/store/entry.h"
 #include "core/store/store.h"
 #include "core/transfer/range.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -103,7 +103,7 @@ class Doubts {
   void Review(absl::string_view key, const Store& store);
   void ReviewAll(const Store& store);
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(keys_, rest_, own_of_rest_, bytes_);

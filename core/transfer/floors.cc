@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/largest.h"
+#include "core/base/largest.h"
 
 namespace distdb::transfer {
 namespace {

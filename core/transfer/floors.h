@@ -44,11 +44,11 @@
 #include <cstddef>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/node_set.h"
-#include "core/streams.h"
+#include "core/protocol/streams.h"
 #include "core/transfer/range.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -91,7 +91,7 @@ class Floors {
   bool is_held() const { return try_.told_by == 0; }
   bool is_part() const { return try_.is_part; }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(checks_, try_);

@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/replicator.h"
 #include "core/transfer/range.h"
-#include "core/types.h"
 #include "gtest/gtest.h"
 
 namespace distdb::transfer {

@@ -11,19 +11,19 @@
 #include <map>
 #include <string>
 
+#include "core/base/digest.h"
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/digest.h"
 #include "core/effects.h"
-#include "core/fields.h"
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/protocol/message.h"
 #include "core/store/store.h"
 #include "core/transfer/range.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
-// A COMPARE or a COMPARED. `content` as core/fields.h writes it.
+// A COMPARE or a COMPARED. `content` as core/base/fields.h writes it.
 template <typename Content>
 Message MessageWith(const Content& content, MessageKind kind, Seq number,
                     const Config& config, const Digest& digest = {}) {
@@ -64,7 +64,7 @@ struct Inquiry {
     return answers.size() == static_cast<size_t>(asked.size());
   }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(number, range, digest, own_keys, forgotten, asked, answers,

@@ -1,8 +1,8 @@
 // In mode broadcast, a write can be lost together with the only node that holds it.
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/config.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "core/testing/cluster.h"
 #include "core/transfer/transfer.h"
 #include "gtest/gtest.h"

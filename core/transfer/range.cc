@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/fields.h"
-#include "core/knob.h"
+#include "core/base/fields.h"
+#include "core/base/knob.h"
 #include "core/store/entries_codec.h"
 #include "core/store/entry_codec.h"
 

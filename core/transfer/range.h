@@ -18,10 +18,10 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/store/entry.h"
 #include "core/store/store.h"
 #include "core/transfer/collected.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -109,7 +109,7 @@ struct Question {
 inline constexpr uint64_t kNoPosition = ~uint64_t{0};
 
 // What a COMPARED carries. In a state transfer, the sender's Collected follows if the receiver can
-// read it (core/hello.h).
+// read it (core/protocol/hello.h).
 struct RangeReply {
   // "Up to the floor, I have the same as you."
   bool is_same = false;

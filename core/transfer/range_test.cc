@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/store/entries_codec.h"
 #include "core/transfer/snapshot_trailer.h"
 #include "gtest/gtest.h"

@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/store/entries_codec.h"
 #include "core/store/entry_codec.h"
 

@@ -29,10 +29,10 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "core/base/types.h"
 #include "core/store/store.h"
 #include "core/transfer/doubts.h"
 #include "core/transfer/range.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 

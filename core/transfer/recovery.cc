@@ -9,8 +9,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/check.h"
-#include "core/fields.h"
+#include "core/base/check.h"
+#include "core/base/fields.h"
 #include "core/snapshot/snapshot.h"
 #include "core/store/entries_codec.h"
 #include "core/transfer/rollbacks.h"

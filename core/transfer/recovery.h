@@ -19,23 +19,23 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/hello.h"
-#include "core/message.h"
-#include "core/payload.h"
-#include "core/record.h"
+#include "core/protocol/hello.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
+#include "core/protocol/streams.h"
 #include "core/store/batch.h"
 #include "core/store/hybrid_clock.h"
 #include "core/store/store.h"
-#include "core/streams.h"
 #include "core/transfer/scrub.h"
 #include "core/transfer/server.h"
 #include "core/transfer/tombstone_horizon.h"
 #include "core/transfer/transfer.h"
 #include "core/transfer/vote_recovery.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -123,7 +123,7 @@ class Recovery {
   const VoteRecovery& recall() const { return recall_; }
   const TombstoneHorizon& horizon() const { return horizon_; }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(now_, transfer_, server_, scrub_, recall_, horizon_, *rollbacks_,

@@ -11,12 +11,12 @@
 
 #include <vector>
 
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/fields.h"
-#include "core/node_set.h"
-#include "core/streams.h"
+#include "core/protocol/streams.h"
 #include "core/transfer/range.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -35,7 +35,7 @@ class Rollbacks {
   // Whether fewer nodes are left than the f + 1 that a state transfer needs.
   bool AreIrreparable() const { return AreAllButF(Peers()); }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(reported_, implied_);

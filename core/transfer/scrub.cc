@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/transfer/floors.h"
 #include "core/transfer/range_verdict.h"
 

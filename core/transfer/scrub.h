@@ -33,19 +33,19 @@
 #include <string>
 #include <vector>
 
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/digest.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/protocol/message.h"
+#include "core/protocol/streams.h"
 #include "core/store/entry.h"
 #include "core/store/store.h"
-#include "core/streams.h"
 #include "core/transfer/inquiry.h"
 #include "core/transfer/range.h"
 #include "core/transfer/range_verdict.h"
 #include "core/transfer/topic.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -96,7 +96,7 @@ class Scrub {
   }
   bool distrusts_peers() const { return distrusts_peers_; }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(deadline_, asked_at_, wait_, now_, floor_, next_floor_, inquiry_,

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/store/entry_codec.h"
 #include "core/testing/cluster.h"
 #include "core/transfer/range.h"

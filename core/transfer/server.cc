@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/transfer/inquiry.h"
 #include "core/transfer/range.h"
 #include "core/transfer/topic.h"

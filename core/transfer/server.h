@@ -8,15 +8,15 @@
 
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/bracha/payload_share.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
+#include "core/protocol/streams.h"
 #include "core/store/store.h"
-#include "core/streams.h"
 #include "core/transfer/doubts.h"
 #include "core/transfer/tombstone_horizon.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -46,7 +46,7 @@ class Server {
     return asked_at != kNever && now < asked_at + config_.resend_interval_max;
   }
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     for (bracha::PayloadShare& share : shares_) archive(share);

@@ -1,6 +1,6 @@
 // SnapshotTrailer: what a node in mode bracha knows about the store in a snapshot.
 //
-// It is the payload of the snapshot's end mark, encoded as core/fields.h says. Releases up to
+// It is the payload of the snapshot's end mark, encoded as core/base/fields.h says. Releases up to
 // 715b95d neither write nor read it, and the first snapshot of an epoch has none. A node that
 // starts from such a snapshot assumes the worst: that it has collected every tombstone, and, if the
 // header says that keys were in doubt, that all are.

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/fields.h"
+#include "core/base/knob.h"
+#include "core/base/largest.h"
 #include "core/bracha/quorum.h"
-#include "core/fields.h"
-#include "core/knob.h"
-#include "core/largest.h"
 #include "core/transfer/inquiry.h"
 #include "core/transfer/topic.h"
 #include "core/transfer/transfer.h"

@@ -41,16 +41,16 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/protocol/message.h"
+#include "core/protocol/streams.h"
 #include "core/store/hybrid_clock.h"
 #include "core/store/store.h"
-#include "core/streams.h"
 #include "core/transfer/collected.h"
 #include "core/transfer/range.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -114,7 +114,7 @@ class TombstoneHorizon {
   // Who has promised nothing of late, so that deleted keys stay. For an operator.
   NodeSet HeldUpBy(const Streams& streams) const;
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(deadline_, held_, later_, kept_, told_, caught_up_, goal_,

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/fields.h"
-#include "core/hello.h"
-#include "core/largest.h"
+#include "core/base/fields.h"
+#include "core/base/largest.h"
+#include "core/protocol/hello.h"
 #include "core/store/entries_codec.h"
 #include "core/transfer/range_verdict.h"
 

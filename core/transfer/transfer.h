@@ -36,24 +36,24 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/digest.h"
+#include "core/base/fields.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/digest.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/fields.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/payload.h"
-#include "core/state_listener.h"
+#include "core/protocol/message.h"
+#include "core/protocol/state_listener.h"
+#include "core/protocol/streams.h"
 #include "core/store/store.h"
-#include "core/streams.h"
 #include "core/transfer/collected.h"
 #include "core/transfer/doubts.h"
 #include "core/transfer/floors.h"
 #include "core/transfer/inquiry.h"
 #include "core/transfer/range.h"
 #include "core/transfer/range_verdict.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -183,7 +183,7 @@ class Transfer {
   std::optional<Progress> progress() const;
   void Describe(StateListener& listener) const;
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(inquiry_, phase_, deadline_, now_, wait_, rounds_, floors_, named_,

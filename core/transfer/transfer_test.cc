@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/fields.h"
-#include "core/hello.h"
+#include "core/base/fields.h"
+#include "core/protocol/hello.h"
 #include "core/store/batch.h"
 #include "core/store/entry_codec.h"
 #include "core/store/hybrid_clock.h"

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/fields.h"
-#include "core/hello.h"
-#include "core/largest.h"
+#include "core/base/fields.h"
+#include "core/base/largest.h"
+#include "core/protocol/hello.h"
 #include "core/store/batch.h"
 #include "core/transfer/inquiry.h"
 

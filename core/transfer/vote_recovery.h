@@ -44,16 +44,16 @@
 #include <map>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/hello.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/payload.h"
+#include "core/protocol/hello.h"
+#include "core/protocol/message.h"
+#include "core/protocol/streams.h"
 #include "core/store/hybrid_clock.h"
-#include "core/streams.h"
 #include "core/transfer/topic.h"
-#include "core/types.h"
 
 namespace distdb::transfer {
 
@@ -135,7 +135,7 @@ class VoteRecovery {
   bool HasSaid() const { return !said_.empty(); }
   Payload NextSaid(const Streams& streams);
 
-  // See core/fields.h.
+  // See core/base/fields.h.
   template <typename Archive>
   void Fields(Archive& archive) {
     archive(deadline_, now_, holds_, begun_at_, number_, first_, questions_,

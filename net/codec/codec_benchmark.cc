@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "benchmark/benchmark.h"
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "net/codec/frame.h"
 #include "net/codec/sha256.h"
 

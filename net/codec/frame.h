@@ -23,9 +23,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/entry_format.h"
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/message.h"
 #include "net/codec/vitals.h"
 
 namespace distdb {
@@ -71,7 +71,7 @@ struct Handshake {
   // Always set, and read only by release beb9458.
   bool takes_parts = false;
   bool knows_history = false;
-  // Whether its members may change, as its log says (core/members.h).
+  // Whether its members may change, as its log says (core/protocol/members.h).
   bool knows_members = false;
   uint32_t entry_format = kFirstEntryFormat;  // The latest that it applies.
   bool takes_slices = false;  // See core/ordered/disseminator.h.
@@ -145,7 +145,7 @@ using Frame = std::variant<Handshake, MessageBatch, Ping, Pong, AddressRecords,
                            Part, UnderWay, Neighbours, Relayed>;
 
 // The bytes of a frame, without length prefix. Requires messages that are as
-// core/message.h says.
+// core/protocol/message.h says.
 std::string EncodeFrame(const Frame& frame);
 
 // Appends one message as it stands in a batch. The concatenation of such

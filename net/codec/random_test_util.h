@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/message.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb {
 

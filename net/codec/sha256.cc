@@ -6,9 +6,9 @@
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
-#include "core/check.h"
-#include "core/digest.h"
-#include "core/types.h"
+#include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
 
 namespace distdb {
 namespace {

@@ -14,8 +14,8 @@
 #define DISTDB_NET_CODEC_SHA256_H_
 
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
 
 struct evp_md_ctx_st;
 struct evp_md_st;

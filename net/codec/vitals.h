@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "core/fault.h"
-#include "core/founding_state.h"
-#include "core/state_marks.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/fault.h"
+#include "core/protocol/founding_state.h"
+#include "core/protocol/state_marks.h"
 
 namespace distdb {
 
@@ -34,7 +34,7 @@ struct Vitals {
   uint64_t memory_max = 0;
   uint64_t memory_used = 0;
   std::string http_url;           // Where the node answers etcd's clients.
-  std::vector<StateMark> states;  // See core/state_marks.h.
+  std::vector<StateMark> states;  // See core/protocol/state_marks.h.
   FoundingState founding = FoundingState::kHasData;
   // In bracha and broadcast: its watermark for each origin.
   std::vector<Seq> delivered;

@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
-#include "core/types.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
 #include "net/discovery/address_record.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"

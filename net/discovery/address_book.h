@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/discovery/address_record.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"

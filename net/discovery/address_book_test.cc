@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "gtest/gtest.h"
 #include "net/codec/frame.h"
 #include "net/codec/random_test_util.h"

@@ -29,8 +29,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "net/backoff.h"
 #include "net/discovery/address_book.h"
 #include "net/discovery/multicast.h"

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb {
 

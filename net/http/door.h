@@ -27,7 +27,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/acceptor.h"
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"

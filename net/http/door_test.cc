@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "gtest/gtest.h"
 #include "net/event_loop.h"
 #include "net/socket.h"

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/http/chunk_queue.h"
 #include "net/http/http2_headers.h"
 

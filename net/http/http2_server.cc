@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/http/door.h"
 #include "net/http/grpc_encoding.h"
 #include "net/http/http2_call.h"

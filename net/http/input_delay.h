@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb {
 

@@ -14,7 +14,7 @@
 #include <map>
 #include <utility>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 
 namespace distdb {

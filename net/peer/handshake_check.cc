@@ -6,8 +6,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/entry_format.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/entry_format.h"
 #include "net/codec/frame.h"
 
 namespace distdb {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "net/codec/frame.h"
 #include "net/event_loop.h"
 #include "net/peer/link.h"

@@ -17,7 +17,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/payload.h"
+#include "core/base/payload.h"
 #include "net/codec/byte_queue.h"
 #include "net/codec/frame.h"
 

@@ -5,9 +5,9 @@
 #include <variant>
 #include <vector>
 
-#include "core/message.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "gtest/gtest.h"
 #include "net/codec/frame.h"
 #include "net/codec/frame_reader.h"

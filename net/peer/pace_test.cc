@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

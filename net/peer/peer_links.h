@@ -60,9 +60,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "net/codec/vitals.h"
 #include "net/event_loop.h"
 #include "net/peer/peer_links_options.h"

@@ -2,7 +2,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 
 namespace distdb {
 namespace {

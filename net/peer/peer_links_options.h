@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/entry_format.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/protocol/entry_format.h"
 #include "net/codec/frame.h"
 #include "net/resolver.h"
 #include "net/socket.h"

@@ -18,7 +18,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/flow/in_transit.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "gtest/gtest.h"
 #include "net/codec/frame.h"
 #include "net/codec/frame_reader.h"

@@ -8,7 +8,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/peer/peer_stats.h"
 
 namespace distdb {

@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 
 namespace distdb {
 

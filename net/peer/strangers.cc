@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/peer/link.h"
 
 namespace distdb {

@@ -13,7 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 
 namespace distdb {
 namespace {

@@ -27,7 +27,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "net/codec/byte_queue.h"
 
 namespace distdb {

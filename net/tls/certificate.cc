@@ -13,7 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/socket.h"
 #include "net/tls/keys.h"
 #include "net/tls/p256_key.h"

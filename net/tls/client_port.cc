@@ -21,7 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/socket.h"
 #include "net/tls/certificate.h"
 #include "net/tls/p256_key.h"

@@ -19,7 +19,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/socket.h"
 #include "net/tls/certificate.h"
 #include "net/tls/keys.h"

@@ -20,8 +20,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "net/tls/keys.h"
 
 namespace distdb {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/status/statusor.h"
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb {
 namespace {

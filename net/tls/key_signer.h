@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/signer.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/signer.h"
 #include "net/tls/keys.h"
 
 namespace distdb {

@@ -19,7 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb {
 namespace {

@@ -14,7 +14,7 @@
 #include <iterator>
 #include <memory>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/tls/keys.h"
 
 namespace distdb {

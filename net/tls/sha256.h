@@ -9,7 +9,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb {
 

@@ -13,14 +13,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/base/value.h"
+#include "core/client/command.h"
 #include "core/etcd/undo.h"
 #include "core/read/replica_status.h"
 #include "core/read/store_view.h"
 #include "core/store/arrivals.h"
 #include "core/store/user.h"
-#include "core/types.h"
-#include "core/value.h"
 #include "node/api/backup_detail.h"
 
 namespace distdb {

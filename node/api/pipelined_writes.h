@@ -14,8 +14,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
-#include "core/command.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "node/api/refusal.h"
 
 namespace distdb {

@@ -4,7 +4,7 @@
 #define DISTDB_NODE_API_REFUSAL_H_
 
 #include "absl/status/status.h"
-#include "core/out_of_memory.h"
+#include "core/client/out_of_memory.h"
 
 namespace distdb {
 

@@ -11,8 +11,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/store/user.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "node/backup/bolt_format.h"
 #include "node/backup/file_io.h"
 

@@ -12,8 +12,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/little_endian.h"
 #include "node/backup/bolt_format.h"
 
 namespace distdb {

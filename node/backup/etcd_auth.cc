@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/store/user.h"
 #include "node/api/bcrypt.h"
 #include "node/backup/etcd_format.h"

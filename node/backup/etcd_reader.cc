@@ -19,7 +19,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "net/tls/sha256.h"
 #include "node/backup/bolt_format.h"
 #include "node/backup/etcd_auth.h"

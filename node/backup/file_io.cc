@@ -20,8 +20,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "node/log/directory.h"
-#include "node/log/leftover.h"
+#include "node/wal/directory.h"
+#include "node/wal/leftover.h"
 
 namespace distdb {
 

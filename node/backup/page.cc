@@ -5,10 +5,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/command.h"
-#include "core/fields.h"
-#include "core/little_endian.h"
+#include "core/base/check.h"
+#include "core/base/fields.h"
+#include "core/base/little_endian.h"
+#include "core/client/command.h"
 
 namespace distdb {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/log/crc32c.h"
 #include "node/backup/file.h"
 #include "node/backup/format.h"

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
-# See core/record.h.
+# See core/protocol/record.h.
 ECHO, APPLIED, SNAPSHOT_BEGIN, BALLOT, ENTRY, HELD, VIEW, BEGIN = 1, 4, 5, 11, 12, 14, 16, 17
 SEGMENT_HEADER_BYTES = 60
 FRAME_HEADER_BYTES = 20
@@ -36,7 +36,7 @@ def records(folder: Path) -> Iterator[Record]:
 
 
 def switches_format(entry: bytes) -> bool:
-    """Whether the entry is the reconfiguration of `distdb upgrade` (core/members.h)."""
+    """Whether the entry is the reconfiguration of `distdb upgrade` (core/protocol/members.h)."""
     # Only a configuration has public keys. The first follows a count, a node and its own size.
     at = entry.find(b'ed25519:') - 12
     if at < 0:

@@ -9,9 +9,9 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/node_set.h"
 #include "core/membership/node_names.h"
 #include "core/modes.h"
-#include "core/node_set.h"
 #include "net/event_loop.h"
 #include "node/command/node_lines.h"
 

@@ -20,8 +20,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/optional.h"
-#include "core/command.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "net/codec/json.h"
 #include "node/api/token.h"
 #include "node/command/catch_up.h"
@@ -30,7 +30,7 @@
 #include "node/command/exit.h"
 #include "node/command/sign_in.h"
 #include "node/command/size_flag.h"
-#include "node/tell/format.h"
+#include "node/logging/format.h"
 
 ABSL_FLAG(
     std::string, at_least, "",

@@ -12,7 +12,7 @@
 #include "absl/flags/declare.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "node/command/size_flag.h"
 #include "node/config/config.pb.h"
 

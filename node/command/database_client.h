@@ -22,8 +22,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
-#include "core/command.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "net/resp/client.h"
 #include "net/socket.h"
 #include "net/tls/client_port.h"
@@ -68,7 +68,7 @@ class DatabaseClient {
   struct Freshness {
     // The node waits until it has what this token names; empty is nothing.
     std::string at_least;
-    bool stale = false;  // See core/command.h.
+    bool stale = false;  // See core/client/command.h.
 
     void AddTo(std::vector<std::string>& words) const;
   };

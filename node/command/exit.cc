@@ -13,7 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "node/command/command_line.h"
-#include "node/tell/journal.h"
+#include "node/logging/journal.h"
 
 namespace distdb {
 

@@ -19,7 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/etcd/apply.h"
-#include "core/grants.h"
+#include "core/protocol/grants.h"
 #include "core/store/history.h"
 #include "node/command/cluster_flags.h"
 #include "node/command/command_line.h"

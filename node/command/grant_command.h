@@ -1,4 +1,4 @@
-// `distdb grant`: lists, sets and removes grants (core/grants.h).
+// `distdb grant`: lists, sets and removes grants (core/protocol/grants.h).
 
 #ifndef DISTDB_NODE_COMMAND_GRANT_COMMAND_H_
 #define DISTDB_NODE_COMMAND_GRANT_COMMAND_H_

@@ -14,9 +14,9 @@
 #include "node/config/config.h"
 #include "node/config/key_file.h"
 #include "node/config/manifests.h"
+#include "node/logging/format.h"
 #include "node/members/cluster_directory.h"
 #include "node/members/members_file.h"
-#include "node/tell/format.h"
 
 namespace distdb {
 namespace {

@@ -20,8 +20,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
+#include "core/base/node_set.h"
 #include "core/modes.h"
-#include "core/node_set.h"
 #include "net/socket.h"
 #include "net/tls/cluster_ca.h"
 #include "node/command/cluster_flags.h"
@@ -38,8 +38,8 @@
 #include "node/config/manifests.h"
 #include "node/config/memory_limit.h"
 #include "node/config/size_warnings.h"
+#include "node/logging/format.h"
 #include "node/members/added_node.h"
-#include "node/tell/format.h"
 
 ABSL_DECLARE_FLAG(bool, allow_plain_http);
 ABSL_FLAG(distdb::Hosts, hosts, {},

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
-#include "core/version.h"
+#include "core/base/version.h"
 #include "node/command/size_flag.h"
 #include "node/config/manifests.h"
 

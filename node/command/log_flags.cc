@@ -6,8 +6,8 @@
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "node/tell/logger.h"
-#include "node/tell/narrator.h"
+#include "node/logging/logger.h"
+#include "node/logging/narrator.h"
 
 ABSL_FLAG(std::string, log, "info",
           "The level of logging to standard error: error, info or debug.");

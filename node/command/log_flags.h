@@ -7,7 +7,7 @@
 
 #include "absl/flags/declare.h"
 #include "absl/status/statusor.h"
-#include "node/tell/narrator.h"
+#include "node/logging/narrator.h"
 
 ABSL_DECLARE_FLAG(std::string, log);
 

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 
-#include "core/grants.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/protocol/grants.h"
 #include "node/command/database_client.h"
 #include "node/members/encoding.h"
 

@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/members.h"
 #include "core/membership/listing.h"
+#include "core/protocol/members.h"
 #include "net/unique_fd.h"
 #include "node/command/database_client.h"
 #include "node/config/config.pb.h"

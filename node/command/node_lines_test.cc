@@ -5,8 +5,8 @@
 
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/types.h"
 #include "node/status/status_text.h"
 
 namespace distdb {

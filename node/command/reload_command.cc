@@ -20,8 +20,8 @@
 #include "net/unique_fd.h"
 #include "node/command/command_line.h"
 #include "node/command/exit.h"
+#include "node/logging/datagram.h"
 #include "node/run/signal_watch.h"
-#include "node/tell/datagram.h"
 
 namespace distdb {
 namespace {

@@ -19,7 +19,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/backup/report.h"
 #include "node/command/database_client.h"
 

@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/resp/reply_parser.h"
 #include "net/socket.h"
 #include "node/command/database_client.h"

@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/store/auth_table.h"
 #include "node/backup/page.h"
 #include "node/backup/source.h"

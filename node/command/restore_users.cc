@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "node/command/database_client.h"
 
 namespace distdb {

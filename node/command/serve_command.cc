@@ -20,7 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/store/entry_record.h"
 #include "net/tls/context.h"
 #include "net/tls/verification.h"
@@ -39,9 +39,9 @@
 #include "node/config/memory_limit.h"
 #include "node/config/reload.h"
 #include "node/config/size_warnings.h"
+#include "node/logging/narrator.h"
 #include "node/members/members_file.h"
 #include "node/run/node.h"
-#include "node/tell/narrator.h"
 
 ABSL_DECLARE_FLAG(std::string, data_dir);
 ABSL_DECLARE_FLAG(std::string, key_file);

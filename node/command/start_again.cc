@@ -18,7 +18,7 @@
 #include "absl/time/clock.h"
 #include "core/log/log_recovery.h"
 #include "node/config/key_file.h"
-#include "node/log/directory.h"
+#include "node/wal/directory.h"
 
 namespace distdb {
 namespace {

@@ -17,20 +17,20 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "core/fault.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/modes.h"
+#include "core/protocol/fault.h"
 #include "net/socket.h"
 #include "node/command/look.h"
 #include "node/command/sign_in.h"
 #include "node/config/config.h"
+#include "node/logging/format.h"
 #include "node/members/added_node.h"
 #include "node/members/cluster_directory.h"
 #include "node/members/encoding.h"
 #include "node/run/proof_file.h"
 #include "node/status/status_fields.h"
 #include "node/status/status_text.h"
-#include "node/tell/format.h"
 
 ABSL_DECLARE_FLAG(std::vector<std::string>, addr);
 

@@ -31,8 +31,8 @@
 #include "node/command/exit.h"
 #include "node/command/grant_command.h"
 #include "node/command/sign_in.h"
+#include "node/logging/format.h"
 #include "node/redis/commands/undo_command.h"
-#include "node/tell/format.h"
 
 ABSL_DECLARE_FLAG(bool, yes);
 ABSL_FLAG(std::string, to_revision, "", "The revision to revert the keys to.");

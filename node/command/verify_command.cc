@@ -21,7 +21,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/ordered/equivocation.h"
 #include "net/codec/sha256.h"
 #include "net/codec/text_file.h"

@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "net/tls/keys.h"
 #include "node/config/config.pb.h"
 

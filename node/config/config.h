@@ -19,9 +19,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
 #include "core/config.h"
-#include "core/digest.h"
-#include "core/node_set.h"
 #include "net/tls/keys.h"
 #include "node/config/config.pb.h"
 
@@ -51,8 +51,8 @@ uint64_t LogClusterId(const NodeConfig& config);
 // Whether the members have keys.
 bool HasKeys(const NodeConfig& config);
 
-// Whether members may come and go, as the log says (core/members.h): in modes with one log,
-// where they know each other by keys. Mode ordered has to know its operator, too.
+// Whether members may come and go, as the log says (core/protocol/members.h): in modes with one
+// log, where they know each other by keys. Mode ordered has to know its operator, too.
 bool MayMembersChange(const NodeConfig& config);
 // Whether they change by epochs instead (core/epoch/README.md).
 bool HasEpochs(const NodeConfig& config);

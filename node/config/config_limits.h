@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <limits>
 
-#include "core/command.h"
+#include "core/client/command.h"
 
 namespace distdb {
 

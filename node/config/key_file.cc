@@ -19,7 +19,7 @@
 #include "absl/strings/str_format.h"
 #include "net/tls/keys.h"
 #include "net/unique_fd.h"
-#include "node/log/directory.h"
+#include "node/wal/directory.h"
 
 namespace distdb {
 namespace {

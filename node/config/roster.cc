@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/membership/roster.h"
-#include "core/types.h"
 #include "node/config/config.pb.h"
 
 namespace distdb {

@@ -27,7 +27,7 @@
 #include "node/demo/local_cluster.h"
 #include "node/demo/shell.h"
 #include "node/demo/tour.h"
-#include "node/tell/narrator.h"
+#include "node/logging/narrator.h"
 
 namespace distdb {
 namespace {

@@ -25,7 +25,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "net/socket.h"
 #include "node/command/child_process.h"
 #include "node/command/database_client.h"

@@ -21,14 +21,14 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/optional.h"
-#include "core/command.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "node/command/database_client.h"
 #include "node/command/node_lines.h"
 #include "node/command/status_form.h"
 #include "node/demo/local_cluster.h"
 #include "node/demo/write_trace.h"
-#include "node/tell/format.h"
+#include "node/logging/format.h"
 
 namespace distdb {
 namespace {

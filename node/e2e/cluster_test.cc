@@ -21,7 +21,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/types/optional.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "net/resp/client.h"
 #include "net/socket.h"
 #include "net/unique_fd.h"

@@ -10,8 +10,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/types.h"
 #include "net/event_loop.h"
 #include "node/command/database_client.h"
 #include "node/config/cluster_files.h"

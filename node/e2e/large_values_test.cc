@@ -11,7 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "net/resp/client.h"
 #include "net/resp/reply_parser.h"
 #include "node/testing/program.h"

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/socket.h"
 #include "net/unique_fd.h"
 #include "node/command/child_process.h"

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/types.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "net/codec/sha256.h"
 #include "node/command/child_process.h"
 #include "node/testing/files.h"

@@ -22,11 +22,11 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/event.h"
 #include "core/flow/sender.h"
 #include "core/service/host.h"
 #include "core/service/service.h"
-#include "core/types.h"
 #include "net/event_loop.h"
 #include "node/api/backend.h"
 #include "node/api/user_source.h"

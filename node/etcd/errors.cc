@@ -3,7 +3,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/out_of_memory.h"
+#include "core/client/out_of_memory.h"
 #include "core/service/messages.h"
 #include "node/etcd/authenticator.h"
 

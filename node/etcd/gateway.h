@@ -13,7 +13,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 #include "net/http/http_server.h"
 #include "node/etcd/api.h"

@@ -11,7 +11,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 #include "net/http/http2_server.h"
 #include "node/etcd/api.h"

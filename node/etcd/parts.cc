@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "node/etcd/json.h"
 
 namespace distdb {

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/api/backend.h"
 #include "node/backup/etcd_converter.h"
 #include "node/backup/format.h"

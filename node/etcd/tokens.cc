@@ -8,8 +8,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
-#include "core/fields.h"
+#include "core/base/check.h"
+#include "core/base/fields.h"
 #include "net/tls/sha256.h"
 
 namespace distdb {

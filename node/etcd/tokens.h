@@ -23,7 +23,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/tls/keys.h"
 #include "node/api/users.h"
 

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/store/auth_table.h"
 #include "net/tls/sha256.h"
 #include "net/unique_fd.h"

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/event_loop.h"
 #include "net/http/http2_server.h"
 #include "net/http/http_server.h"

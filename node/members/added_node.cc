@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "net/socket.h"
 #include "net/tls/cluster_ca.h"
 #include "net/tls/keys.h"

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
-#include "node/log/sync_thread.h"
+#include "node/wal/sync_thread.h"
 
 namespace distdb {
 

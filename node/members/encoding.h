@@ -14,7 +14,7 @@
 // seconds since 1970.
 //
 // Where the members may lie, a change is answered "SIGN " and the next list, in hexadecimal
-// digits: the operator signs that (core/members.h), and sends it back.
+// digits: the operator signs that (core/protocol/members.h), and sends it back.
 // An address may be empty: then the machine is found. YES says that somebody knows what it
 // costs. The answer OK means that the leader was asked; the list tells whether it is done.
 //
@@ -29,12 +29,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/entry_format.h"
+#include "core/base/node_set.h"
 #include "core/event.h"
-#include "core/members.h"
 #include "core/membership/planner.h"
-#include "core/node_set.h"
-#include "core/signer.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/members.h"
+#include "core/protocol/signer.h"
 #include "node/config/config.pb.h"
 
 namespace distdb {

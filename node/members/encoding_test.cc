@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/digest_signer.h"
+#include "core/protocol/digest_signer.h"
 #include "core/testing/cluster.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"

@@ -13,11 +13,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/log/crc32c.h"
 #include "node/config/key_file.h"
-#include "node/log/directory.h"
 #include "node/members/members_file.h"
+#include "node/wal/directory.h"
 
 namespace distdb {
 namespace {

@@ -13,7 +13,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/discovery/address_record.h"
 #include "net/discovery/discovery.h"
 #include "net/discovery/interfaces.h"
@@ -22,7 +22,7 @@
 #include "node/config/address_file.h"
 #include "node/config/config.h"
 #include "node/config/config.pb.h"
-#include "node/tell/narrator.h"
+#include "node/logging/narrator.h"
 
 namespace distdb {
 namespace {

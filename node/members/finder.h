@@ -14,7 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/discovery/address_book.h"
 #include "net/discovery/discovery.h"
 #include "net/event_loop.h"
@@ -22,9 +22,9 @@
 #include "net/socket.h"
 #include "net/tls/context.h"
 #include "node/config/config.pb.h"
+#include "node/logging/narrator.h"
 #include "node/members/background_saver.h"
 #include "node/members/own_addresses.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

@@ -7,17 +7,17 @@
 #include <string>
 #include <vector>
 
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "net/event_loop.h"
 #include "net/peer/peer_links.h"
 #include "net/socket.h"
 #include "net/tls/context.h"
 #include "net/tls/keys.h"
 #include "node/config/config.pb.h"
+#include "node/logging/narrator.h"
 #include "node/members/own_addresses.h"
-#include "node/tell/narrator.h"
 #include "node/testing/temp_dir.h"
 
 namespace distdb {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/config/config.h"
 #include "node/members/background_saver.h"
 #include "node/members/members_file.h"

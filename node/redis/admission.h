@@ -27,7 +27,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/descriptor_budget.h"
 
 namespace distdb {

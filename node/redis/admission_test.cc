@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "node/api/network.h"

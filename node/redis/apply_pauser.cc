@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "core/check.h"
-#include "core/types.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
 
 namespace distdb {
 

@@ -14,7 +14,7 @@
 #include <list>
 
 #include "absl/status/status.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 #include "node/api/backend.h"
 

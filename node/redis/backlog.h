@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/fifo.h"
+#include "core/base/fifo.h"
 
 namespace distdb {
 

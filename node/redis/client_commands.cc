@@ -13,7 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/resp/reply_writer.h"
 #include "node/redis/client_list.h"
 #include "node/redis/commands/answers.h"

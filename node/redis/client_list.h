@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/api/users.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/multi.h"

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "absl/strings/ascii.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/redis/commands/commands.h"
 
 namespace distdb {

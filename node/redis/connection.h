@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/api/command_needs.h"
 #include "node/redis/client_list.h"
 #include "node/redis/commands/command_context.h"

@@ -6,8 +6,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/command.h"
-#include "core/transaction.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 #include "gtest/gtest.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/commands.h"

@@ -16,10 +16,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
-#include "core/command.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 #include "core/read/test_util.h"
 #include "core/store/arrivals.h"
-#include "core/transaction.h"
 #include "gtest/gtest.h"
 #include "node/api/backend.h"
 #include "node/redis/fake_transaction_test_util.h"

@@ -17,8 +17,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "core/client/transaction.h"
 #include "core/store/arrivals.h"
-#include "core/transaction.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

@@ -5,7 +5,7 @@
 //   answer = multi.Add(std::move(task), bytes);   // as they come
 //   answer = multi.Execute();                     // or End()
 //
-// Where the mode has transactions (core/transaction.h), commands that read and
+// Where the mode has transactions (core/client/transaction.h), commands that read and
 // that write may be mixed. All of them are one step in the log. Where it has
 // none, nodes take writes without asking each other, and two kinds can be kept
 // whole:

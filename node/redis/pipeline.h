@@ -43,9 +43,9 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
-#include "core/command.h"
-#include "core/fifo.h"
-#include "core/types.h"
+#include "core/base/fifo.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "net/codec/byte_queue.h"
 #include "node/redis/command_stats.h"
 #include "node/redis/commands/slow_log.h"

@@ -10,7 +10,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "gtest/gtest.h"
 #include "net/codec/byte_queue.h"
 #include "net/codec/random_test_util.h"

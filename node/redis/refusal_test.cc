@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/out_of_memory.h"
+#include "core/client/out_of_memory.h"
 #include "core/store/restore_state.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"

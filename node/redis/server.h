@@ -73,10 +73,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/read/read_gate.h"
 #include "core/service/stall.h"
-#include "core/types.h"
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"
 #include "net/tls/client_port.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/transaction.h"
+#include "core/client/transaction.h"
 #include "gtest/gtest.h"
 #include "node/redis/server_test_util.h"
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/resp/reply_writer.h"
 #include "node/redis/client_commands.h"
 #include "node/redis/client_list.h"

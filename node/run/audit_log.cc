@@ -18,8 +18,8 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "net/codec/json.h"
+#include "node/logging/background_thread.h"
 #include "node/run/audit_file.h"
-#include "node/tell/background_thread.h"
 
 namespace distdb {
 namespace {

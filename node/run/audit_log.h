@@ -16,8 +16,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/store/write_trace.h"
-#include "core/types.h"
 #include "node/config/config.pb.h"
 
 namespace distdb {

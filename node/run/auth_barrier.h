@@ -17,8 +17,8 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/types.h"
 #include "node/api/user_source.h"
 
 namespace distdb {

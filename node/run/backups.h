@@ -15,21 +15,21 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/service/stall.h"
 #include "core/store/store.h"
-#include "core/types.h"
 #include "net/event_loop.h"
 #include "node/api/backend.h"
 #include "node/backup/attestation.h"
 #include "node/backup/session.h"
 #include "node/config/config.h"
+#include "node/logging/narrator.h"
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
 #include "node/run/request_gate.h"
 #include "node/run/unconfirmed_tail.h"
 #include "node/run/user_directory.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

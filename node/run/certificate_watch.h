@@ -11,11 +11,11 @@
 #include <optional>
 #include <string>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 #include "net/tls/client_port.h"
 #include "node/config/client_tls.h"
-#include "node/tell/narrator.h"
+#include "node/logging/narrator.h"
 
 namespace distdb {
 

@@ -23,7 +23,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/flow/admission.h"
 #include "core/flow/baseline.h"
 #include "core/read/live_status.h"
@@ -31,7 +32,6 @@
 #include "core/service/messages.h"
 #include "core/store/arrivals.h"
 #include "core/store/store.h"
-#include "core/types.h"
 #include "net/event_loop.h"
 #include "node/api/backend.h"
 #include "node/api/pipelined_writes.h"

@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/store/value_walk.h"
-#include "core/types.h"
+#include "node/logging/narrator.h"
 #include "node/run/driver.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

@@ -6,11 +6,11 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/types.h"
 #include "core/log/log_recovery.h"
 #include "core/log/segmented_log.h"
-#include "core/types.h"
 #include "net/event_loop.h"
-#include "node/log/directory.h"
+#include "node/wal/directory.h"
 
 namespace distdb {
 

@@ -9,18 +9,18 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
+#include "core/client/out_of_memory.h"
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/journal.h"
 #include "core/log/segmented_log.h"
-#include "core/message.h"
 #include "core/modes.h"
-#include "core/out_of_memory.h"
-#include "core/record.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "core/replica.h"
 #include "core/service/command_bytes.h"
-#include "core/types.h"
 
 namespace distdb {
 namespace {

@@ -8,7 +8,7 @@
 //   driver.FinishTurn()      Tick if it is due, one write and sync begun for all
 //                            records, replies
 //
-// The replica takes all of a turn to happen as it began (core/owed_tick.h).
+// The replica takes all of a turn to happen as it began (core/driver/owed_tick.h).
 //
 // One sync is under way at a time. Meanwhile the replica goes on; the records
 // that come up wait, and are written and synced together once it is done. What
@@ -35,18 +35,18 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/types/span.h"
-#include "core/check.h"
-#include "core/command.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
+#include "core/driver/held_back.h"
+#include "core/driver/owed_tick.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/fault.h"
-#include "core/held_back.h"
 #include "core/log/segmented_log.h"
-#include "core/owed_tick.h"
+#include "core/protocol/fault.h"
 #include "core/replica.h"
 #include "core/space/budget.h"
 #include "core/space/reclaimer.h"
-#include "core/types.h"
 #include "node/api/histogram.h"
 #include "node/status/driver_stats.h"
 #include "node/status/instance_times.h"

@@ -15,9 +15,9 @@
 #include "core/membership/node_names.h"
 #include "core/modes.h"
 #include "net/codec/frame.h"
-#include "node/log/directory.h"
 #include "node/members/epoch_files.h"
 #include "node/members/members_file.h"
+#include "node/wal/directory.h"
 
 namespace distdb {
 namespace {

@@ -16,14 +16,14 @@
 #include "absl/status/statusor.h"
 #include "core/config.h"
 #include "core/epoch/participant.h"
-#include "core/members.h"
+#include "core/protocol/members.h"
 #include "net/tls/key_signer.h"
 #include "net/tls/keys.h"
 #include "node/config/config.h"
+#include "node/logging/narrator.h"
+#include "node/logging/service_manager.h"
 #include "node/run/local_replica.h"
 #include "node/run/peers.h"
-#include "node/tell/narrator.h"
-#include "node/tell/service_manager.h"
 
 namespace distdb {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "core/client/transaction.h"
 #include "core/store/entry.h"
-#include "core/transaction.h"
 
 namespace distdb {
 namespace {

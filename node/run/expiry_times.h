@@ -7,7 +7,7 @@
 
 #include <cstdint>
 
-#include "core/command.h"
+#include "core/client/command.h"
 
 namespace distdb {
 

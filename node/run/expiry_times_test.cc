@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/transaction.h"
+#include "core/client/transaction.h"
 #include "gtest/gtest.h"
 
 namespace distdb {

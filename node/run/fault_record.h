@@ -12,15 +12,15 @@
 #include <string>
 #include <vector>
 
-#include "core/fault.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/membership/accusations.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/protocol/fault.h"
 #include "net/event_loop.h"
 #include "node/config/config.pb.h"
+#include "node/logging/narrator.h"
 #include "node/members/background_saver.h"
 #include "node/run/member_links.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

@@ -22,7 +22,7 @@
 #include "core/log/log_recovery.h"
 #include "core/recording/recording_format.h"
 #include "net/event_loop.h"
-#include "node/log/leftover.h"
+#include "node/wal/leftover.h"
 
 namespace distdb {
 namespace {

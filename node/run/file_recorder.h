@@ -33,14 +33,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/recording/recorder.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "net/unique_fd.h"
+#include "node/logging/narrator.h"
 #include "node/run/driver.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

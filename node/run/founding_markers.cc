@@ -10,8 +10,8 @@
 #include "absl/status/status.h"
 #include "node/config/cluster_files.h"
 #include "node/config/key_file.h"
-#include "node/log/directory.h"
 #include "node/members/members_file.h"
+#include "node/wal/directory.h"
 
 namespace distdb {
 namespace {

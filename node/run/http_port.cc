@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/replica/health.h"
 #include "core/service/stall.h"
 #include "net/event_loop.h"

@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"
 #include "net/http/http_server.h"
@@ -22,6 +22,7 @@
 #include "node/etcd/gateway.h"
 #include "node/etcd/grpc.h"
 #include "node/etcd/tokens.h"
+#include "node/logging/narrator.h"
 #include "node/members/member_urls.h"
 #include "node/redis/server.h"
 #include "node/run/client_backend.h"
@@ -31,7 +32,6 @@
 #include "node/run/user_directory.h"
 #include "node/status/history.h"
 #include "node/status/status_text.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "absl/status/statusor.h"
+#include "core/client/transaction.h"
 #include "core/store/batch.h"
-#include "core/transaction.h"
 
 namespace distdb {
 namespace {

@@ -12,15 +12,15 @@
 
 #include "absl/strings/string_view.h"
 #include "core/apply/ordered_batch.h"
-#include "core/command.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 #include "core/effects.h"
 #include "core/etcd/apply.h"
 #include "core/ordered/forged_log.h"
-#include "core/payload.h"
 #include "core/store/batch.h"
 #include "core/store/store.h"
-#include "core/transaction.h"
-#include "core/types.h"
 #include "node/redis/subscriptions.h"
 
 namespace distdb {

@@ -7,8 +7,8 @@
 
 #include "core/replica.h"
 #include "core/replicator.h"
+#include "node/logging/narrator.h"
 #include "node/status/cluster_stats.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
+#include "core/base/version.h"
 #include "core/config.h"
 #include "core/event.h"
 #include "core/log/log_format.h"
@@ -21,12 +22,11 @@
 #include "core/log/segmented_log.h"
 #include "core/modes.h"
 #include "core/replica/health.h"
-#include "core/version.h"
 #include "net/tls/keys.h"
 #include "node/config/member_count.h"
-#include "node/log/directory.h"
-#include "node/log/open_files.h"
 #include "node/run/disk_watch.h"
+#include "node/wal/directory.h"
+#include "node/wal/open_files.h"
 
 namespace distdb {
 namespace {

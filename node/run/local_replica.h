@@ -16,24 +16,24 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
 #include "core/flow/sync_time.h"
 #include "core/log/directory.h"
 #include "core/log/recovered_payloads.h"
 #include "core/membership/founding.h"
 #include "core/membership/weak_quorum.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "core/recording/signer_answers.h"
 #include "core/replica.h"
 #include "core/store/arrivals.h"
-#include "core/types.h"
 #include "net/codec/sha256.h"
 #include "net/codec/vitals.h"
 #include "net/event_loop.h"
 #include "net/tls/context.h"
 #include "net/tls/key_signer.h"
 #include "node/config/config.h"
-#include "node/log/sync_thread.h"
+#include "node/logging/narrator.h"
 #include "node/run/audit_log.h"
 #include "node/run/damaged_keys.h"
 #include "node/run/disk_watch.h"
@@ -45,7 +45,7 @@
 #include "node/run/memory_care.h"
 #include "node/run/value_prefetcher.h"
 #include "node/status/hazards.h"
-#include "node/tell/narrator.h"
+#include "node/wal/sync_thread.h"
 
 namespace distdb {
 

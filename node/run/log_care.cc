@@ -7,8 +7,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/types.h"
 #include "core/log/segmented_log.h"
-#include "core/types.h"
 #include "net/event_loop.h"
 
 namespace distdb {

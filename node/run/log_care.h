@@ -21,12 +21,12 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
-#include "node/log/log_check.h"
-#include "node/log/sync_thread.h"
+#include "node/logging/narrator.h"
 #include "node/run/driver.h"
-#include "node/tell/narrator.h"
+#include "node/wal/log_check.h"
+#include "node/wal/sync_thread.h"
 
 namespace distdb {
 

@@ -21,9 +21,9 @@
 #include <mutex>
 #include <thread>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
-#include "node/log/directory.h"
+#include "node/wal/directory.h"
 
 namespace distdb {
 

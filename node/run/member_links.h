@@ -12,17 +12,17 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/membership/planner.h"
 #include "core/membership/tracker.h"
-#include "core/node_set.h"
-#include "core/types.h"
 #include "net/event_loop.h"
 #include "net/tls/context.h"
 #include "node/config/config.h"
+#include "node/logging/narrator.h"
 #include "node/run/epochs.h"
 #include "node/run/local_replica.h"
 #include "node/run/peers.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

@@ -6,13 +6,13 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/types.h"
+#include "core/client/out_of_memory.h"
 #include "core/config.h"
 #include "core/etcd/apply.h"
 #include "core/event.h"
-#include "core/out_of_memory.h"
 #include "core/service/command_bytes.h"
 #include "core/space/growth.h"
-#include "core/types.h"
 #include "node/status/hazards.h"
 
 namespace distdb {

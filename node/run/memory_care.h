@@ -17,16 +17,16 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/event.h"
 #include "core/membership/weak_quorum.h"
 #include "core/service/memory_gate.h"
-#include "core/types.h"
 #include "net/codec/vitals.h"
 #include "net/event_loop.h"
+#include "node/logging/heap.h"
+#include "node/logging/narrator.h"
 #include "node/run/driver.h"
-#include "node/tell/heap.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

@@ -20,10 +20,10 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "core/apply/permits.h"
+#include "core/base/node_set.h"
 #include "core/config.h"
 #include "core/event.h"
 #include "core/modes.h"
-#include "core/node_set.h"
 #include "core/replica.h"
 #include "core/replica/health.h"
 #include "core/service/service.h"
@@ -32,6 +32,8 @@
 #include "node/config/client_users.h"
 #include "node/config/config.h"
 #include "node/config/reload.h"
+#include "node/logging/datagram.h"
+#include "node/logging/narrator.h"
 #include "node/redis/subscriptions.h"
 #include "node/run/client_notices.h"
 #include "node/run/disk_watch.h"
@@ -45,8 +47,6 @@
 #include "node/run/quorum_gate.h"
 #include "node/run/vote_log.h"
 #include "node/status/status_text.h"
-#include "node/tell/datagram.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 namespace {

@@ -30,13 +30,13 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/effects.h"
-#include "core/fault.h"
-#include "core/message.h"
+#include "core/protocol/fault.h"
+#include "core/protocol/message.h"
 #include "core/replicator.h"
 #include "core/store/change_cursor.h"
-#include "core/types.h"
 #include "net/codec/vitals.h"
 #include "net/descriptor_budget.h"
 #include "net/event_loop.h"
@@ -44,7 +44,8 @@
 #include "net/peer/peer_stats.h"
 #include "net/unique_fd.h"
 #include "node/etcd/api.h"
-#include "node/log/open_files.h"
+#include "node/logging/narrator.h"
+#include "node/logging/service_manager.h"
 #include "node/members/own_addresses.h"
 #include "node/redis/server.h"
 #include "node/run/backups.h"
@@ -68,8 +69,7 @@
 #include "node/run/user_directory.h"
 #include "node/status/clock_watch.h"
 #include "node/status/cluster_stats.h"
-#include "node/tell/narrator.h"
-#include "node/tell/service_manager.h"
+#include "node/wal/open_files.h"
 
 namespace distdb {
 

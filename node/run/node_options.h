@@ -10,16 +10,16 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/message.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "net/peer/peer_links.h"
 #include "net/tls/client_port.h"
 #include "net/tls/context.h"
 #include "node/api/users.h"
 #include "node/config/client_tls.h"
 #include "node/config/config.h"
-#include "node/tell/narrator.h"
+#include "node/logging/narrator.h"
 
 namespace distdb {
 

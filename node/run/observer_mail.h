@@ -20,10 +20,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb {
 

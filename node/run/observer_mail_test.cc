@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 

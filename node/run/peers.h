@@ -12,23 +12,23 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/protocol/message.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "net/event_loop.h"
 #include "net/peer/peer_links.h"
 #include "net/tls/context.h"
 #include "node/config/address_file.h"
 #include "node/config/config.h"
+#include "node/logging/narrator.h"
 #include "node/members/finder.h"
 #include "node/members/own_addresses.h"
 #include "node/run/observer_mail.h"
 #include "node/run/quorum_gate.h"
 #include "node/run/vote_pacer.h"
-#include "node/tell/narrator.h"
 
 namespace distdb {
 

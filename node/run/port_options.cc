@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <random>
 
+#include "core/base/types.h"
 #include "core/modes.h"
-#include "core/types.h"
 #include "net/codec/frame.h"
 #include "net/codec/sha256.h"
 #include "node/config/client_users.h"

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "core/signer.h"
+#include "core/protocol/signer.h"
 #include "net/codec/sha256.h"
 #include "net/tls/keys.h"
 

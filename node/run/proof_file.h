@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/ordered/equivocation.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -6,11 +6,11 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "core/event.h"
 #include "core/service/command_bytes.h"
-#include "core/types.h"
 #include "node/status/status_text.h"
 
 namespace distdb {

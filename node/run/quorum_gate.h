@@ -22,12 +22,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/command.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "core/event.h"
 #include "core/modes.h"
-#include "core/node_set.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "core/event.h"
-#include "core/types.h"
 
 namespace distdb {
 namespace {

@@ -7,7 +7,7 @@
 #define DISTDB_NODE_RUN_READ_PROBE_H_
 
 #include "absl/status/status.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 #include "node/api/user_source.h"
 

@@ -9,16 +9,16 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/version.h"
 #include "core/config.h"
-#include "core/fault.h"
-#include "core/members.h"
 #include "core/modes.h"
+#include "core/protocol/fault.h"
+#include "core/protocol/members.h"
+#include "core/protocol/streams.h"
 #include "core/replica.h"
 #include "core/replica/health.h"
 #include "core/service/health.h"
 #include "core/store/store.h"
-#include "core/streams.h"
-#include "core/version.h"
 #include "net/event_loop.h"
 #include "net/peer/peer_stats.h"
 #include "net/tls/keys.h"

@@ -6,9 +6,9 @@
 #include <optional>
 
 #include "absl/time/time.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/flow/admission.h"
-#include "core/node_set.h"
-#include "core/types.h"
 #include "net/event_loop.h"
 #include "node/config/config.h"
 #include "node/etcd/api.h"

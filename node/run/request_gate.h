@@ -9,9 +9,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/types.h"
 #include "node/run/local_replica.h"
 #include "node/run/member_links.h"
 #include "node/run/peers.h"

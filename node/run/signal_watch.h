@@ -25,8 +25,8 @@
 
 namespace distdb {
 
-// Where a process that sends SIGHUP may wait for a datagram (node/tell/datagram.h): it says why the
-// node has not taken what it read, or nothing where it has.
+// Where a process that sends SIGHUP may wait for a datagram (node/logging/datagram.h): it says why
+// the node has not taken what it read, or nothing where it has.
 std::string ReloadAnswerSocket(pid_t asker);
 
 class SignalWatch : private FdHandler {

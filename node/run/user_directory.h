@@ -23,14 +23,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/account.h"
-#include "core/command.h"
+#include "core/client/account.h"
+#include "core/client/command.h"
 #include "core/event.h"
 #include "core/store/auth_table.h"
 #include "net/event_loop.h"
 #include "node/api/user_source.h"
 #include "node/api/users.h"
-#include "node/log/sync_thread.h"
+#include "node/wal/sync_thread.h"
 
 namespace distdb {
 

@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "core/base/value.h"
 #include "core/log/segmented_log.h"
-#include "core/value.h"
 #include "net/event_loop.h"
-#include "node/log/directory.h"
-#include "node/log/sync_thread.h"
+#include "node/wal/directory.h"
+#include "node/wal/sync_thread.h"
 
 namespace distdb {
 

@@ -9,7 +9,7 @@
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/replica.h"
-#include "node/tell/narrator.h"
+#include "node/logging/narrator.h"
 
 namespace distdb {
 

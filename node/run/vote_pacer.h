@@ -15,10 +15,10 @@
 #include <functional>
 #include <utility>
 
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/ordered/messages.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb {
 

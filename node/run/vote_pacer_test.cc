@@ -3,11 +3,11 @@
 #include <map>
 #include <vector>
 
-#include "core/message.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/numbers.h"
 #include "core/ordered/messages.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 

@@ -26,9 +26,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/event.h"
 #include "core/service/command_bytes.h"
-#include "core/types.h"
 
 namespace distdb {
 

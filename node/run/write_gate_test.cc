@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/event.h"
-#include "core/types.h"
 
 namespace distdb {
 namespace {

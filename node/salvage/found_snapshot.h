@@ -7,7 +7,7 @@
 #include <set>
 #include <vector>
 
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "node/salvage/findings.h"
 #include "node/salvage/stopped_log.h"
 

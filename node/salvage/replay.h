@@ -11,7 +11,7 @@
 
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "core/store/store.h"
 #include "node/salvage/findings.h"
 #include "node/salvage/stopped_log.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/log/crc32c.h"
 #include "core/log/log_format.h"
 

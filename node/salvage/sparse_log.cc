@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/little_endian.h"
-#include "core/node_set.h"
+#include "core/base/little_endian.h"
+#include "core/base/node_set.h"
 #include "core/numbers.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"

@@ -11,8 +11,8 @@
 #include <set>
 #include <vector>
 
-#include "core/record.h"
-#include "core/sequence/index.h"
+#include "core/consensus/index.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

@@ -19,13 +19,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/base/payload.h"
+#include "core/base/value.h"
 #include "core/log/directory.h"
 #include "core/log/log_format.h"
 #include "core/log/segment_files.h"
 #include "core/log/sync_mark.h"
-#include "core/payload.h"
-#include "core/record.h"
-#include "core/value.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 

@@ -19,13 +19,13 @@
 #include "node/config/cluster_files.h"
 #include "node/config/config.h"
 #include "node/config/roster.h"
-#include "node/log/directory.h"
 #include "node/members/epoch_files.h"
 #include "node/members/members_file.h"
 #include "node/salvage/log_plan.h"
 #include "node/salvage/replay.h"
 #include "node/salvage/stream_plan.h"
 #include "node/salvage/written_keys.h"
+#include "node/wal/directory.h"
 
 namespace distdb {
 namespace {

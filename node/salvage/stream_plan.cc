@@ -8,8 +8,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/little_endian.h"
-#include "core/node_set.h"
+#include "core/base/little_endian.h"
+#include "core/base/node_set.h"
 #include "core/snapshot/snapshot.h"
 #include "node/salvage/found_snapshot.h"
 

@@ -3,7 +3,7 @@
 #ifndef DISTDB_NODE_SALVAGE_WRITTEN_KEYS_H_
 #define DISTDB_NODE_SALVAGE_WRITTEN_KEYS_H_
 
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "core/store/batch.h"
 #include "node/salvage/findings.h"
 

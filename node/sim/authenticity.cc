@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "core/members.h"
+#include "core/protocol/members.h"
 
 namespace distdb::node_sim {
 namespace {

@@ -11,7 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/modes.h"
 #include "node/config/config.h"
 #include "node/sim/program.h"

@@ -15,7 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/socket.h"
 #include "net/tls/client_port.h"
 #include "node/config/config.pb.h"

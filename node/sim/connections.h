@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/http/grpc_test_client.h"
 #include "net/resp/client.h"
 #include "net/stream.h"

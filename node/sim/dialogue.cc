@@ -10,7 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "google/protobuf/text_format.h"
 #include "node/config/config.h"
 

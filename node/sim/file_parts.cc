@@ -5,12 +5,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/log/log_format.h"
 #include "core/log/log_recovery.h"
 #include "core/log/record_codec.h"
 #include "core/log/sync_mark.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "node/sim/cluster.h"
 
 namespace distdb::node_sim {

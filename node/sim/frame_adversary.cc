@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/codec/frame.h"
 #include "net/codec/wire.pb.h"
 #include "sim/host/interpose.h"

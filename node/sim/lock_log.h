@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/sim/connections.h"
 #include "node/sim/story.h"
 

@@ -13,7 +13,7 @@
 #include <memory>
 #include <string>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/host/dice.h"
 
 namespace distdb::node_sim {

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/types.h"
 #include "sim/choice/choice.h"
 #include "sim/host/dice.h"
 #include "sim/host/disk.h"

@@ -22,7 +22,7 @@
 #include "absl/base/internal/raw_logging.h"
 #include "absl/flags/reflection.h"
 #include "absl/synchronization/mutex.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "sim/host/interpose.h"
 
 int DistdbMain(int argc, char** argv);

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/transaction.h"
+#include "core/client/transaction.h"
 #include "net/resp/reply_parser.h"
 #include "node/sim/plan.h"
 

@@ -8,7 +8,7 @@
 
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "core/replica.h"
 
 namespace distdb::node_sim {

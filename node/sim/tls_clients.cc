@@ -3,7 +3,7 @@
 #include <openssl/ssl.h>
 
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/tls/cluster_ca.h"
 #include "node/sim/connections.h"
 

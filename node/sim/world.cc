@@ -20,7 +20,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "node/sim/apply_hooks.h"
 #include "node/sim/audit.h"
 #include "node/sim/authenticity.h"

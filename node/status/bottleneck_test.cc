@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb {
 namespace {

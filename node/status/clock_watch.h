@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/store/clocks.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <map>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/api/histogram.h"
 
 namespace distdb {

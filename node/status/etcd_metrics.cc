@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/entry_format.h"
-#include "core/grants.h"
+#include "core/base/types.h"
 #include "core/modes.h"
-#include "core/types.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/grants.h"
 #include "node/etcd/grpc_stats.h"
 #include "node/status/metrics_writer.h"
 #include "node/status/status_text.h"

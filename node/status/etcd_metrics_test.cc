@@ -6,11 +6,11 @@
 #include <cstdint>
 #include <string>
 
-#include "core/grants.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/modes.h"
-#include "core/node_set.h"
+#include "core/protocol/grants.h"
 #include "core/service/memory_gate.h"
-#include "core/types.h"
 #include "node/status/metrics_writer.h"
 #include "node/status/status_text.h"
 

@@ -8,9 +8,9 @@
 #include <cstdint>
 #include <string>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/replica.h"
-#include "core/types.h"
 
 namespace distdb {
 

@@ -5,7 +5,7 @@
 
 #include <memory>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 
 namespace distdb {

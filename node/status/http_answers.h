@@ -7,10 +7,10 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/http/http_server.h"
+#include "node/logging/process_use.h"
 #include "node/status/status_text.h"
-#include "node/tell/process_use.h"
 
 namespace distdb {
 

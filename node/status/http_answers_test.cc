@@ -10,11 +10,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/effects.h"
-#include "core/fault.h"
 #include "core/modes.h"
-#include "core/types.h"
+#include "core/protocol/fault.h"
 #include "node/status/status_fields.h"
 
 namespace distdb {

@@ -2,9 +2,9 @@
 
 #include <optional>
 
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 namespace {

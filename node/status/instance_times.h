@@ -12,8 +12,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/types.h"
 #include "node/api/histogram.h"
 #include "node/status/recent_instances.h"
 

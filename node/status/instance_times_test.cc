@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 namespace {

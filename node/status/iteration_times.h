@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <ctime>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/api/histogram.h"
 
 namespace distdb {

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
+#include "core/protocol/state_listener.h"
 #include "core/replicator.h"
-#include "core/state_listener.h"
 
 namespace distdb {
 

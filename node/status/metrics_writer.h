@@ -10,7 +10,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/api/histogram.h"
 
 namespace distdb {

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb {
 

@@ -13,27 +13,27 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/config.h"
-#include "core/fault.h"
-#include "core/grants.h"
 #include "core/membership/accusations.h"
 #include "core/membership/founding.h"
-#include "core/node_set.h"
+#include "core/protocol/fault.h"
+#include "core/protocol/grants.h"
 #include "core/replica/health.h"
 #include "core/replicator.h"
 #include "core/service/memory_gate.h"
 #include "core/transfer/transfer.h"
-#include "core/types.h"
 #include "net/discovery/address_book.h"
 #include "net/peer/peer_links.h"
 #include "node/etcd/grpc_stats.h"
+#include "node/logging/process_use.h"
 #include "node/redis/server.h"
 #include "node/status/cluster_stats.h"
 #include "node/status/driver_stats.h"
 #include "node/status/hazards.h"
 #include "node/status/iteration_times.h"
-#include "node/tell/process_use.h"
 
 namespace distdb {
 
@@ -62,7 +62,7 @@ struct MemberView {
   std::string client_address;
   std::string peer_address;
   std::string
-      release;  // As core/version.h has it; empty where it is not known.
+      release;  // As core/base/version.h has it; empty where it is not known.
   bool self = false;
   bool up = false;
   bool listens = false;       // It gets the data, and does not count,

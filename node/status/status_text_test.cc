@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/fault.h"
 #include "core/modes.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/protocol/fault.h"
+#include "node/logging/process_use.h"
 #include "node/status/command_rate.h"
-#include "node/tell/process_use.h"
 
 namespace distdb {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "net/socket.h"
 #include "node/config/config.h"
 #include "node/config/link_keys.h"

@@ -24,8 +24,8 @@
 #include <thread>
 #include <vector>
 
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "net/codec/sha256.h"
 #include "net/event_loop.h"
 #include "net/peer/peer_links.h"

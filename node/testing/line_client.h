@@ -10,7 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/socket.h"
 #include "net/unique_fd.h"
 #include "node/testing/program.h"

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 #include "net/unique_fd.h"
 #include "node/command/child_process.h"

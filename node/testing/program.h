@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/unique_fd.h"
 #include "node/command/child_process.h"
 #include "node/testing/temp_dir.h"

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "core/effects.h"
 #include "core/recording/effects_hash.h"
 #include "core/recording/recording_reader.h"

@@ -10,8 +10,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "node/command/database_client.h"
 #include "node/testing/program.h"
 

@@ -22,8 +22,8 @@
 
 #include <cstdint>
 
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/stage.h"
 
 namespace distdb::sim {

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/rare_event.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
-#include "core/rare_event.h"
 #include "gtest/gtest.h"
 #include "sim/adversary/bracha/flood.h"
 #include "sim/adversary/drawn_kinds.h"

@@ -15,9 +15,9 @@
 #include <optional>
 #include <vector>
 
-#include "core/digest.h"
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/adversary.h"
 #include "sim/adversary/players.h"
 #include "sim/adversary/scheduler.h"

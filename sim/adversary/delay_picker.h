@@ -4,7 +4,7 @@
 #ifndef DISTDB_SIM_ADVERSARY_DELAY_PICKER_H_
 #define DISTDB_SIM_ADVERSARY_DELAY_PICKER_H_
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/choice/about.h"
 
 namespace distdb::sim {

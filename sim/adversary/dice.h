@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <initializer_list>
 
-#include "core/mix.h"
+#include "core/base/mix.h"
 
 namespace distdb::sim {
 

@@ -5,8 +5,8 @@
 
 #include <vector>
 
-#include "core/message.h"
 #include "core/modes.h"
+#include "core/protocol/message.h"
 
 namespace distdb::sim {
 

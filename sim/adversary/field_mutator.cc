@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::sim {
 namespace {

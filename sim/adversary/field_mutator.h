@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/dice.h"
 #include "sim/observe/message_fields.h"
 

@@ -9,7 +9,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/string_view.h"
-#include "core/mix.h"
+#include "core/base/mix.h"
 #include "sim/choice/about.h"
 #include "sim/observe/json_fields.h"
 

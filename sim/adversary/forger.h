@@ -20,8 +20,8 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/message.h"
+#include "core/base/digest.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/signatures.h"
 #include "sim/observe/message_fields.h"
 

@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/digest_signer.h"
-#include "core/signer.h"
+#include "core/protocol/digest_signer.h"
+#include "core/protocol/signer.h"
 
 namespace distdb::sim {
 

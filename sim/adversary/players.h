@@ -3,8 +3,8 @@
 #ifndef DISTDB_SIM_ADVERSARY_PLAYERS_H_
 #define DISTDB_SIM_ADVERSARY_PLAYERS_H_
 
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 
 namespace distdb::sim {
 

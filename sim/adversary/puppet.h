@@ -12,14 +12,14 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/types.h"
+#include "core/driver/held_back.h"
+#include "core/driver/owed_tick.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/held_back.h"
-#include "core/owed_tick.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
+#include "core/protocol/signer.h"
 #include "core/replica.h"
-#include "core/signer.h"
-#include "core/types.h"
 #include "sim/adversary/stage.h"
 
 namespace distdb::sim {

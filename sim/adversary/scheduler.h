@@ -17,9 +17,9 @@
 #ifndef DISTDB_SIM_ADVERSARY_SCHEDULER_H_
 #define DISTDB_SIM_ADVERSARY_SCHEDULER_H_
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/bracha/quorum.h"
-#include "core/node_set.h"
-#include "core/types.h"
 #include "sim/adversary/delay_picker.h"
 #include "sim/adversary/stage.h"
 #include "sim/choice/fingerprint_table.h"

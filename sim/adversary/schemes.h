@@ -15,12 +15,12 @@
 #include <map>
 #include <utility>
 
-#include "core/digest.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/payload.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "core/store/hybrid_clock.h"
-#include "core/types.h"
 #include "sim/adversary/stage.h"
 #include "sim/adversary/strategy.h"
 

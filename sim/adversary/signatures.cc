@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 
 namespace distdb::sim {
 namespace {

@@ -15,10 +15,10 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/digest_signer.h"
-#include "core/signer.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
+#include "core/protocol/digest_signer.h"
+#include "core/protocol/signer.h"
 
 namespace distdb::sim {
 

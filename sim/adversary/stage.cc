@@ -1,7 +1,7 @@
 #include "sim/adversary/stage.h"
 
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::sim {
 namespace {

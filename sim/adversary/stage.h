@@ -9,11 +9,11 @@
 #include <optional>
 #include <vector>
 
-#include "core/digest.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/tamperer.h"
 #include "sim/choice/choice.h"
 #include "sim/choice/fingerprint_table.h"

@@ -14,8 +14,8 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/stage.h"
 #include "sim/plan/adversary_names.h"
 

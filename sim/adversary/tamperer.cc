@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "core/mix.h"
+#include "core/base/mix.h"
 #include "core/modes.h"
 #include "sim/observe/json_fields.h"
 #include "sim/plan/changes.h"

@@ -24,8 +24,8 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/dice.h"
 #include "sim/adversary/field_mutator.h"
 #include "sim/adversary/forger.h"

@@ -24,10 +24,10 @@
 #include <deque>
 #include <map>
 
-#include "core/digest_signer.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/protocol/digest_signer.h"
 #include "sim/adversary/players.h"
 #include "sim/adversary/puppet.h"
 #include "sim/adversary/stage.h"

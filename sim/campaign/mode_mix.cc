@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/check.h"
-#include "core/mix.h"
+#include "core/base/check.h"
+#include "core/base/mix.h"
 #include "core/modes.h"
 #include "sim/checkers/claims.h"
 #include "sim/observe/verdict.h"

@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/modes.h"
 #include "sim/campaign/tier.h"
 #include "sim/observe/fault_counters.h"

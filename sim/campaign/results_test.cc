@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/mix.h"
+#include "core/base/mix.h"
 #include "sim/campaign/results_file.h"
 #include "sim/campaign/shard.h"
 

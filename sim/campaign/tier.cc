@@ -5,7 +5,7 @@
 #include <initializer_list>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "sim/checkers/claims.h"
 #include "sim/observe/fault_counters.h"
 #include "sim/plan/action.h"

@@ -11,9 +11,9 @@
 
 #include <vector>
 
-#include "core/digest.h"
-#include "core/node_set.h"
-#include "core/payload.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
 #include "sim/checkers/checker.h"
 #include "sim/checkers/instance_table.h"
 

@@ -10,9 +10,9 @@
 #include <map>
 #include <vector>
 
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/effects.h"
-#include "core/types.h"
 #include "sim/checkers/batch_reader.h"
 
 namespace distdb::sim {

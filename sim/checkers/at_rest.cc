@@ -3,7 +3,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/replica.h"
 #include "core/transfer/transfer.h"
 #include "core/transfer/vote_recovery.h"

@@ -16,7 +16,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/memory_use.h"
+#include "core/protocol/memory_use.h"
 #include "core/replica.h"
 #include "sim/checkers/checker.h"
 

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/store/batch.h"
 #include "sim/observe/byte_cursor.h"
 

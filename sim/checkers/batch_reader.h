@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/client/transaction.h"
 #include "core/effects.h"
-#include "core/transaction.h"
 
 namespace distdb::sim {
 

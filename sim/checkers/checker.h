@@ -17,10 +17,10 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/node_set.h"
-#include "core/types.h"
 #include "sim/observe/describe.h"
 #include "sim/observe/observer.h"
 #include "sim/observe/verdict.h"

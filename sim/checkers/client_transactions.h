@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/linearizability/register_history.h"
 #include "core/linearizability/transaction_history.h"
 

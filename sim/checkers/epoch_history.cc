@@ -8,7 +8,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
 #include "sim/checkers/claims.h"

@@ -18,10 +18,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/etcd/account.h"
 #include "core/service/messages.h"
-#include "core/types.h"
 #include "sim/checkers/reference_store.h"
 #include "sim/observe/verdict.h"
 

@@ -4,13 +4,13 @@
 //   ∀ p ∈ Honest, requests r at p:
 //     r is answered InvalidArgument ⇔ r is beyond a limit
 //
-// The limits are those of core/command.h, and of Config::payload_bytes_max. It is
+// The limits are those of core/client/command.h, and of Config::payload_bytes_max. It is
 // a part of TrueReplies.
 
 #ifndef DISTDB_SIM_CHECKERS_FAIR_REFUSALS_H_
 #define DISTDB_SIM_CHECKERS_FAIR_REFUSALS_H_
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/config.h"
 #include "sim/checkers/checker.h"
 

@@ -8,7 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/evidence.h"
+#include "core/protocol/evidence.h"
 #include "core/replica.h"
 #include "sim/checkers/applied_index.h"
 #include "sim/observe/describe.h"

@@ -7,8 +7,8 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/check.h"
-#include "core/types.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
 
 namespace distdb::sim {
 

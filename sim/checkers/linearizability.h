@@ -34,9 +34,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "core/base/types.h"
 #include "core/linearizability/register_history.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "sim/checkers/applied_order.h"
 #include "sim/checkers/batch_reader.h"
 #include "sim/checkers/checker.h"

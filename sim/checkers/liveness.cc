@@ -4,7 +4,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/replica/timekeeper.h"
 #include "core/service/service.h"
 #include "sim/observe/describe.h"

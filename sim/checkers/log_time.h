@@ -11,7 +11,7 @@
 
 #include <optional>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/checkers/checker.h"
 
 namespace distdb::sim {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "core/entry_format.h"
-#include "core/next_members.h"
+#include "core/protocol/entry_format.h"
+#include "core/protocol/next_members.h"
 #include "core/replica.h"
 #include "sim/observe/describe.h"
 

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/members.h"
+#include "core/protocol/members.h"
 #include "sim/checkers/checker.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/plan.h"

@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "core/config.h"
-#include "core/evidence.h"
-#include "core/memory_use.h"
+#include "core/protocol/evidence.h"
+#include "core/protocol/memory_use.h"
 #include "core/replica.h"
 #include "sim/checkers/checker.h"
 

@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/mix.h"
+#include "core/base/mix.h"
 #include "gtest/gtest.h"
 
 namespace distdb::sim {

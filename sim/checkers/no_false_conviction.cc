@@ -1,7 +1,7 @@
 #include "sim/checkers/no_false_conviction.h"
 
 #include "absl/strings/str_cat.h"
-#include "core/fault.h"
+#include "core/protocol/fault.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/memory_use.h"
 #include "core/modes.h"
+#include "core/protocol/memory_use.h"
 #include "core/replica.h"
 #include "sim/observe/describe.h"
 

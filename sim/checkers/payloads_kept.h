@@ -28,10 +28,10 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "core/base/payload.h"
 #include "core/config.h"
-#include "core/message.h"
-#include "core/payload.h"
-#include "core/record.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "core/replica.h"
 #include "sim/checkers/checker.h"
 #include "sim/checkers/instance_table.h"

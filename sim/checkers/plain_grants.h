@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/members.h"
-#include "core/transaction.h"
+#include "core/client/transaction.h"
+#include "core/protocol/members.h"
 #include "sim/checkers/plain_revisions.h"
 
 namespace distdb::sim {

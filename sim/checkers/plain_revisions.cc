@@ -6,9 +6,9 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/knob.h"
 #include "core/etcd/permissions.h"
 #include "core/etcd/refusals.h"
-#include "core/knob.h"
 #include "core/store/auth_table.h"
 #include "core/store/glob.h"
 #include "sim/checkers/plain_grants.h"

@@ -23,7 +23,7 @@
 
 #include "core/etcd/account.h"
 #include "core/etcd/request.h"
-#include "core/members.h"
+#include "core/protocol/members.h"
 #include "core/store/lineage.h"
 
 namespace distdb::sim {

@@ -10,8 +10,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/apply/ordered_batch.h"
+#include "core/base/mix.h"
 #include "core/etcd/apply.h"
-#include "core/mix.h"
 #include "core/store/batch.h"
 #include "core/store/entries_codec.h"
 #include "core/store/store.h"

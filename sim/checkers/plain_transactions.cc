@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/etcd/apply.h"
 #include "core/etcd/refusals.h"
 

@@ -1,7 +1,7 @@
 // What transactions do to keys, in the plainest way: checkers compare replicas
 // and clients' histories with it.
 //
-// It is written by core/transaction.h, without a look at core/store/, and shares
+// It is written by core/client/transaction.h, without a look at core/store/, and shares
 // no code with it. It adds numbers of up to 18 digits, as clients here have no longer
 // ones.
 
@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/transaction.h"
+#include "core/client/transaction.h"
 #include "sim/checkers/plain_revisions.h"
 
 namespace distdb::sim {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/apply/ordered_batch.h"
-#include "core/mix.h"
+#include "core/base/mix.h"
 #include "core/store/batch.h"
 #include "core/store/store.h"
 #include "gtest/gtest.h"

@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/node_set.h"
-#include "core/types.h"
 #include "sim/observe/observer.h"
 
 namespace distdb::sim {

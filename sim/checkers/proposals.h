@@ -11,10 +11,10 @@
 #include <deque>
 #include <vector>
 
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/payload.h"
-#include "core/types.h"
 #include "sim/checkers/instance_table.h"
 #include "sim/observe/observer.h"
 

@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "core/knob.h"
+#include "core/base/knob.h"
 #include "core/store/hybrid_clock.h"
 #include "sim/checkers/plain_grants.h"
 

@@ -26,9 +26,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/store/entry.h"
-#include "core/types.h"
 #include "sim/checkers/batch_reader.h"
 #include "sim/checkers/plain_revisions.h"
 #include "sim/checkers/plain_transactions.h"
@@ -74,7 +74,7 @@ class ReferenceStore {
   // In milliseconds: by it keys expire.
   int64_t time() const { return position_ == 0 ? clock_ : time_; }
 
-  // The answer to a List, as core/command.h has it.
+  // The answer to a List, as core/client/command.h has it.
   std::vector<KeyValue> Page(const List& list, bool& more) const;
 
   // Where there is such an order, and how far it has come.

@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "core/replica.h"
 #include "core/store/store.h"
 

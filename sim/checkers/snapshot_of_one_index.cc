@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "core/mix.h"
-#include "core/record.h"
+#include "core/base/mix.h"
+#include "core/protocol/record.h"
 #include "core/replica.h"
 #include "core/store/entries_codec.h"
 #include "core/store/entry_codec.h"

@@ -16,7 +16,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/checkers/checker.h"
 
 namespace distdb::sim {

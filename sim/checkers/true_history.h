@@ -24,7 +24,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/checkers/batch_reader.h"
 #include "sim/checkers/checker.h"
 #include "sim/checkers/compare_history.h"

@@ -32,7 +32,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/fifo.h"
+#include "core/base/fifo.h"
 #include "sim/checkers/batch_reader.h"
 #include "sim/checkers/checker.h"
 #include "sim/checkers/plain_transactions.h"

@@ -6,8 +6,8 @@
 #include <compare>
 #include <cstdint>
 
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/choice/decision.h"
 
 namespace distdb::sim {

@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "sim/choice/mix.h"
 
 namespace distdb::sim {

@@ -30,8 +30,8 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/always_inline.h"
-#include "core/check.h"
+#include "core/base/always_inline.h"
+#include "core/base/check.h"
 #include "sim/choice/about.h"
 #include "sim/choice/decision.h"
 #include "sim/choice/fingerprint_table.h"

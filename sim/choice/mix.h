@@ -1,4 +1,4 @@
-// Mixing: what the simulator needs beyond core/mix.h for hashing numbers, the
+// Mixing: what the simulator needs beyond core/base/mix.h for hashing numbers, the
 // same on every compiler and machine.
 
 #ifndef DISTDB_SIM_CHOICE_MIX_H_
@@ -7,7 +7,7 @@
 #include <bit>
 #include <cstdint>
 
-#include "core/mix.h"
+#include "core/base/mix.h"
 
 namespace distdb::sim {
 

@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/always_inline.h"
+#include "core/base/always_inline.h"
 #include "sim/choice/about.h"
 #include "sim/choice/fingerprint_table.h"
 

@@ -13,8 +13,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "core/rare_event.h"
-#include "core/record.h"
+#include "core/base/rare_event.h"
+#include "core/protocol/record.h"
 #include "sim/choice/decision_names.h"
 
 namespace distdb::sim {

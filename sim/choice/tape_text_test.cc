@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "gtest/gtest.h"
 #include "sim/choice/decision_names.h"
 #include "sim/plan/run_options.h"

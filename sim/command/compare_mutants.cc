@@ -18,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/command/hunt_mutants.h"
 #include "sim/command/interrupt.h"
 #include "sim/mutants/registry.h"

@@ -11,7 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/campaign/shard.h"
 #include "sim/narration/view_flags.h"
 #include "sim/plan/run_options.h"

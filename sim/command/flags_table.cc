@@ -9,8 +9,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "core/base/node_set.h"
 #include "core/modes.h"
-#include "core/node_set.h"
 #include "sim/command/exec.h"
 #include "sim/external/external_mode.h"
 
@@ -189,7 +189,8 @@ constexpr FlagRow<Flags> kFlags[] = {
      &Fill<Switch, &Flags::run, &RunOptions::wire>, kShape,
      &Print<&Flags::run, &RunOptions::wire>},
     {"rare_events", "false",
-     "force no rare branches of core (core/rare_event.h), and lower none of "
+     "force no rare branches of core (core/base/rare_event.h), and lower none "
+     "of "
      "its knobs",
      &Fill<Switch, &Flags::run, &RunOptions::rare_events>, kShape,
      &Print<&Flags::run, &RunOptions::rare_events>},

@@ -9,7 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/modes.h"
 #include "sim/command/interrupt.h"
 #include "sim/command/program.h"

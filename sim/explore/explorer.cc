@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <bit>
 
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::sim::explore {
 namespace {

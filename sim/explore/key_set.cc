@@ -2,7 +2,7 @@
 
 #include <sys/mman.h>
 
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::sim::explore {
 

@@ -16,10 +16,10 @@
 #include <map>
 #include <vector>
 
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/bracha/instance.h"
-#include "core/digest.h"
-#include "core/node_set.h"
-#include "core/types.h"
 #include "sim/explore/model.h"
 
 namespace distdb::sim::explore {

@@ -12,9 +12,9 @@
 #include <cstdint>
 #include <string>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/bracha/quorum.h"
-#include "core/node_set.h"
-#include "core/types.h"
 
 namespace distdb::sim::explore {
 

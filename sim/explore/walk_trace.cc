@@ -2,8 +2,8 @@
 
 #include <array>
 
+#include "core/base/check.h"
 #include "core/bracha/instance.h"
-#include "core/check.h"
 #include "sim/explore/local_states.h"
 #include "sim/trace/trace_lines.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <bit>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "sim/choice/mix.h"
 
 namespace distdb::sim::explore {

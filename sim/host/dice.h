@@ -7,7 +7,7 @@
 #include <initializer_list>
 
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb::host {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::host {
 namespace {

@@ -20,7 +20,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/host/dice.h"
 #include "sim/host/inode.h"
 #include "sim/host/name_journal.h"

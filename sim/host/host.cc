@@ -9,7 +9,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "sim/host/epoll.h"
 
 namespace distdb::host {

@@ -6,7 +6,7 @@
 
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 
 // This file makes its system calls directly, since those of libc lead back here.
 

@@ -14,7 +14,7 @@
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "sim/host/interpose.h"
 
 namespace distdb::host {

@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/host/dice.h"
 #include "sim/host/process.h"
 #include "sim/host/scheduler.h"

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/host/dice.h"
 #include "sim/host/disk.h"
 #include "sim/host/throttle.h"

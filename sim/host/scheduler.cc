@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::host {
 namespace {

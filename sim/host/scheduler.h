@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/host/process.h"
 
 namespace distdb::host {

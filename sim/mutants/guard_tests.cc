@@ -21,7 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/types/span.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "gtest/gtest.h"
 #include "sim/mutants/registry.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/knob.h"
+#include "core/base/knob.h"
 
 namespace distdb {
 namespace {

@@ -1,9 +1,9 @@
-// ScopedKnobs: lowers the knobs of core (core/knob.h) for the replicas of this thread.
+// ScopedKnobs: lowers the knobs of core (core/base/knob.h) for the replicas of this thread.
 
 #ifndef DISTDB_SIM_MUTANTS_KNOBS_H_
 #define DISTDB_SIM_MUTANTS_KNOBS_H_
 
-#include "core/knob.h"
+#include "core/base/knob.h"
 
 namespace distdb::sim {
 

@@ -326,7 +326,8 @@ def misfits(root: Path, folder: str, patched: tuple[str, ...]) -> Iterator[str]:
                     raise Refused(f"{bug.where}: {file} is not a non-test .cc file in "
                                   + " or ".join(patched))
                 planted(file, (root / file).read_text(), [bug])
-                build = (root / file).parent / "BUILD.bazel"
+                build = next(folder / "BUILD.bazel" for folder in (root / file).parents
+                             if (folder / "BUILD.bazel").exists())
                 if file.startswith("core/") and "core_library.bzl" not in build.read_text():
                     raise Refused(f"{bug.where}: {build} does not load //sim:core_library.bzl")
             except Refused as refused:

@@ -27,8 +27,10 @@ class GuardSite {
 
   static GuardSite* First() { return first_; }
   GuardSite* next() const { return next_; }
-  const char* where() const { return where_; }  // "core/members.cc:17:5"
-  const char* what() const { return what_; }    // File, function and condition.
+  const char* where() const {
+    return where_;
+  }                                           // "core/protocol/members.cc:17:5"
+  const char* what() const { return what_; }  // File, function and condition.
   State state() const { return state_; }
   void Set(State state) { state_ = state; }
 

@@ -1,7 +1,7 @@
 """Binaries and tests over the simulator's own build of core.
 
 That build contains the planted bugs of this folder's tables and the rare-event
-points of core/rare_event.h. The simulator and its tests use it, so that each of their
+points of core/base/rare_event.h. The simulator and its tests use it, so that each of their
 files is compiled once; the node does not, and so contains none of them.
 .ci/hashes compares the two builds.
 """

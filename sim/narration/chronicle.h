@@ -31,7 +31,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "sim/narration/focus.h"
 #include "sim/narration/folded_arrivals.h"
 #include "sim/narration/replica_state.h"

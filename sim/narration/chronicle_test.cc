@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "gtest/gtest.h"
 #include "sim/choice/choice.h"
 #include "sim/narration/replica_state.h"

@@ -8,7 +8,7 @@
 #include <optional>
 #include <variant>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/observe/observer.h"
 
 namespace distdb::sim {

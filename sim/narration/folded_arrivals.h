@@ -18,9 +18,9 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/types.h"
 #include "sim/observe/observer.h"
 #include "sim/plan/declaration.h"
 

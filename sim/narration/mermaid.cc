@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "sim/narration/line_window.h"
 #include "sim/narration/phrases.h"
 #include "sim/narration/violation_mark.h"

@@ -4,7 +4,7 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
 #include "sim/observe/describe.h"

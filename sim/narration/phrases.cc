@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/ordered/proofs.h"
 #include "core/snapshot/value_messages.h"
 #include "core/store/batch.h"

@@ -12,8 +12,8 @@
 #include <string>
 
 #include "absl/types/span.h"
-#include "core/message.h"
-#include "core/record.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "sim/narration/value_names.h"
 
 namespace distdb::sim {

@@ -7,7 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "core/state_listener.h"
+#include "core/protocol/state_listener.h"
 #include "core/transfer/transfer.h"
 #include "sim/narration/phrases.h"
 #include "sim/observe/describe.h"

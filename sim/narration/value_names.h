@@ -8,11 +8,11 @@
 #include <map>
 #include <string>
 
-#include "core/digest.h"
+#include "core/base/digest.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 #include "sim/world/stand_in_digester.h"
 
 namespace distdb::sim {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/observe/observer.h"
 #include "sim/observe/verdict.h"
 

@@ -12,15 +12,15 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "core/base/digest.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/bracha/quorum.h"
 #include "core/config.h"
-#include "core/digest.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 
 namespace distdb::sim {
 

@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 
 namespace distdb::sim {
 

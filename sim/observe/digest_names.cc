@@ -6,7 +6,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "sim/choice/mix.h"
 
 namespace distdb::sim {

@@ -15,8 +15,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/digest.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
 
 namespace distdb::sim {
 

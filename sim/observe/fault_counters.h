@@ -8,7 +8,7 @@
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
-#include "core/rare_event.h"
+#include "core/base/rare_event.h"
 
 namespace distdb::sim {
 

@@ -5,8 +5,8 @@
 #define DISTDB_SIM_OBSERVE_JSON_FIELDS_H_
 
 #include "absl/strings/string_view.h"
-#include "core/message.h"
 #include "core/payload_layout.h"
+#include "core/protocol/message.h"
 #include "sim/observe/message_fields.h"
 
 namespace distdb::sim {

@@ -13,7 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "core/payload_layout.h"
-#include "core/signer.h"
+#include "core/protocol/signer.h"
 #include "core/store/batch.h"
 #include "sim/observe/byte_cursor.h"
 #include "sim/observe/json_fields.h"

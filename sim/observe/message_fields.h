@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 
 namespace distdb::sim {
 

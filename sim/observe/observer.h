@@ -14,13 +14,13 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/command.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 
 namespace distdb {
 class Replica;

@@ -7,7 +7,7 @@
 #include <string>
 #include <tuple>
 
-#include "core/message.h"
+#include "core/protocol/message.h"
 
 namespace distdb::sim {
 

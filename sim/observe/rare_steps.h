@@ -13,9 +13,9 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/types.h"
 
 namespace distdb::sim {
 

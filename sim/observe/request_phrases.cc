@@ -70,7 +70,7 @@ absl::string_view OperationName(OperationKind kind) {
   return kNames[number < std::size(kNames) ? number : 0];
 }
 
-// Of core/transaction.h or as a payload has it.
+// Of core/client/transaction.h or as a payload has it.
 template <typename Transaction>
 std::string TransactionPhrase(const Transaction& transaction) {
   std::vector<std::string> parts;

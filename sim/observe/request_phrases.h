@@ -7,9 +7,9 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/store/batch.h"
-#include "core/types.h"
 
 namespace distdb::sim {
 

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_format.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 
 namespace distdb::sim {
 namespace {

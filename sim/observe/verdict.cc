@@ -3,7 +3,7 @@
 #include <iterator>
 
 #include "absl/algorithm/container.h"
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::sim {
 namespace {

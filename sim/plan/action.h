@@ -10,13 +10,13 @@
 #include <string>
 #include <variant>
 
-#include "core/command.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/config.h"
-#include "core/grants.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/grants.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 
 namespace distdb::sim {
 

@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/rare_event.h"
+#include "core/base/rare_event.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/plan.h"
 

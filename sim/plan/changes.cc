@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "core/config.h"
 #include "core/modes.h"
-#include "core/signer.h"
+#include "core/protocol/signer.h"
 #include "sim/observe/describe.h"
 
 namespace distdb::sim {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "sim/plan/action.h"
 #include "sim/plan/plan.h"
 

@@ -19,9 +19,9 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/node_set.h"
-#include "core/types.h"
 
 namespace distdb::sim {
 

@@ -5,10 +5,10 @@
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
-#include "core/command.h"
-#include "core/knob.h"
-#include "core/memory_use.h"
-#include "core/mix.h"
+#include "core/base/knob.h"
+#include "core/base/mix.h"
+#include "core/client/command.h"
+#include "core/protocol/memory_use.h"
 #include "core/store/batch.h"
 #include "sim/plan/draw_faults.h"
 #include "sim/plan/latency.h"

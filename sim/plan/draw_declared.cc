@@ -10,7 +10,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/client_model.h"
 #include "core/modes.h"
 #include "sim/plan/declaration.h"

@@ -9,9 +9,9 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/modes.h"
-#include "core/node_set.h"
-#include "core/types.h"
 #include "sim/choice/choice.h"
 #include "sim/plan/plan.h"
 #include "sim/plan/run_options.h"

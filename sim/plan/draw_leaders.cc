@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "sim/plan/draw_faults.h"
 
 namespace distdb::sim {

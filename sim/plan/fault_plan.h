@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/plan/delay_shape.h"
 
 namespace distdb::sim {

@@ -3,7 +3,7 @@
 #ifndef DISTDB_SIM_PLAN_LATENCY_H_
 #define DISTDB_SIM_PLAN_LATENCY_H_
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/plan/plan.h"
 
 namespace distdb::sim {

@@ -7,11 +7,11 @@
 #include <variant>
 
 #include "absl/status/status.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
+#include "core/client/out_of_memory.h"
 #include "core/config.h"
 #include "core/modes.h"
-#include "core/out_of_memory.h"
-#include "core/types.h"
 
 namespace distdb::sim {
 

@@ -8,8 +8,8 @@
 
 #include <cstdint>
 
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "sim/plan/plan.h"
 
 namespace distdb::sim {

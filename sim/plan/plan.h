@@ -16,11 +16,11 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/knob.h"
+#include "core/base/node_set.h"
+#include "core/base/rare_event.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/knob.h"
-#include "core/node_set.h"
-#include "core/rare_event.h"
-#include "core/types.h"
 #include "sim/observe/verdict.h"
 #include "sim/plan/action.h"
 #include "sim/plan/adversary_names.h"

@@ -36,7 +36,7 @@ struct RunOptions {
   std::optional<uint64_t> writes;
   // All messages through the wire codec; off: in a quarter of the seeds.
   bool wire = false;
-  // Whether the rare-event points of core may strike (core/rare_event.h).
+  // Whether the rare-event points of core may strike (core/base/rare_event.h).
   bool rare_events = true;
   Schedule schedule = Schedule::kSwarm;
   // With kPct, and by default kPctDepthDefault: one more than there are moments

@@ -14,9 +14,9 @@
 #include <optional>
 #include <vector>
 
-#include "core/rare_event.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/base/rare_event.h"
+#include "core/base/types.h"
+#include "core/protocol/record.h"
 
 namespace distdb::sim {
 

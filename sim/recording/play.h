@@ -11,7 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/recording/recording_format.h"

@@ -14,8 +14,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
+#include "core/driver/owed_tick.h"
 #include "core/event.h"
-#include "core/owed_tick.h"
 #include "core/recording/recorder.h"
 #include "gtest/gtest.h"
 #include "sim/choice/choice.h"

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "core/effects.h"
 #include "core/event.h"
 #include "core/recording/recording_format.h"

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "gtest/gtest.h"
 #include "net/codec/sha256.h"
 #include "sim/run/run.h"

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/node_set.h"
 #include "core/event.h"
-#include "core/node_set.h"
 #include "core/replica.h"
 #include "gtest/gtest.h"
 #include "sim/observe/observer.h"

@@ -3,9 +3,9 @@
 
 #include <cstdint>
 
+#include "core/base/rare_event.h"
 #include "core/config.h"
 #include "core/event.h"
-#include "core/rare_event.h"
 #include "core/replicator.h"
 #include "core/testing/cluster.h"
 #include "gtest/gtest.h"

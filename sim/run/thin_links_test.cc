@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "gtest/gtest.h"
 #include "sim/plan/calm_plan.h"
 #include "sim/run/run.h"

@@ -13,7 +13,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "core/check.h"
+#include "core/base/check.h"
 
 namespace distdb::sim {
 

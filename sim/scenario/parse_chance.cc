@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "core/knob.h"
+#include "core/base/knob.h"
 #include "net/codec/suggest.h"
 #include "sim/plan/settings.h"
 #include "sim/scenario/reader.h"

@@ -75,7 +75,8 @@ void ReadChannel(const Place& here, const scenario::Channel& text,
 void ReadRareEvent(const Place& here, const scenario::RareEvent& text,
                    Reader& reader) {
   RareStrike strike;
-  reader.Require(here, "event", "name a rare event from core/rare_event.h");
+  reader.Require(here, "event",
+                 "name a rare event from core/base/rare_event.h");
   const std::vector<absl::string_view> names(std::begin(kRareEventNames),
                                              std::end(kRareEventNames));
   size_t number = 0;

@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/command.h"
-#include "core/fault.h"
-#include "core/node_set.h"
-#include "core/payload.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
+#include "core/protocol/fault.h"
 #include "sim/narration/focus.h"
 #include "sim/observe/verdict.h"
 #include "sim/plan/plan.h"

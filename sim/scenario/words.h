@@ -11,10 +11,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/message.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "sim/plan/plan.h"
 
 namespace distdb::sim {

@@ -1,7 +1,7 @@
 #include "sim/scenario/words.h"
 
-#include "core/message.h"
-#include "core/record.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "gtest/gtest.h"
 
 namespace distdb::sim {

@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/record.h"
-#include "core/transaction.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/client/transaction.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "sim/observe/etcd_phrases.h"
 #include "sim/plan/single_faults.h"
 #include "sim/scenario/scenario.h"

@@ -1,6 +1,6 @@
 #include "sim/schedules/pct_driver.h"
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "sim/choice/decision.h"
 
 namespace distdb::sim {

@@ -27,7 +27,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/choice/about.h"
 #include "sim/choice/choice.h"
 

@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/mix.h"
+#include "core/base/mix.h"
 #include "gtest/gtest.h"
 #include "sim/campaign/mode_mix.h"
 #include "sim/plan/changes.h"

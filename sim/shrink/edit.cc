@@ -9,7 +9,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "core/payload.h"
+#include "core/base/payload.h"
 #include "sim/observe/json_fields.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/settings.h"

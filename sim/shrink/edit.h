@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/plan/plan.h"
 #include "sim/scenario/scenario.h"
 

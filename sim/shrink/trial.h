@@ -21,7 +21,7 @@
 #include <optional>
 #include <string>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/observe/verdict.h"
 #include "sim/run/run.h"
 #include "sim/scenario/scenario.h"

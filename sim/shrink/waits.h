@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/observe/observer.h"
 #include "sim/plan/plan.h"
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/held_back.h"
+#include "core/driver/held_back.h"
 #include "core/ordered/inspector.h"
 #include "sim/trace/tracer.h"
 

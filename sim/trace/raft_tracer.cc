@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "core/little_endian.h"
+#include "core/base/little_endian.h"
 #include "core/raft/messages.h"
 #include "core/snapshot/snapshot.h"
 #include "sim/observe/describe.h"

@@ -9,10 +9,10 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/bracha/quorum.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 #include "net/codec/json.h"
 
 namespace distdb::sim {

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/modes.h"
 #include "core/replica.h"
 #include "sim/observe/describe.h"

@@ -19,9 +19,9 @@
 #include <string>
 #include <vector>
 
+#include "core/base/digest.h"
 #include "core/bracha/instance.h"
 #include "core/bracha/quorum.h"
-#include "core/digest.h"
 #include "sim/trace/tracer.h"
 #include "sim/world/stand_in_digester.h"
 

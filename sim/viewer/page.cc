@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "net/codec/json.h"
 #include "sim/narration/phrases.h"
 #include "sim/observe/describe.h"

@@ -15,9 +15,9 @@
 #include <cstdint>
 #include <limits>
 
-#include "core/always_inline.h"
-#include "core/check.h"
-#include "core/types.h"
+#include "core/base/always_inline.h"
+#include "core/base/check.h"
+#include "core/base/types.h"
 #include "sim/world/event_queue.h"
 
 namespace distdb::sim {

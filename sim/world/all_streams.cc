@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 
 namespace distdb::sim {
 

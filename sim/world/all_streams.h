@@ -9,9 +9,9 @@
 
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "sim/checkers/progress.h"
 
 namespace distdb::sim {

@@ -20,7 +20,7 @@
 #include <tuple>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 
 namespace distdb::sim {
 

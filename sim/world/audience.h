@@ -13,11 +13,11 @@
 #include <variant>
 #include <vector>
 
-#include "core/always_inline.h"
+#include "core/base/always_inline.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/message.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 #include "sim/checkers/checker.h"
 #include "sim/observe/observer.h"
 

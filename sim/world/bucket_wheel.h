@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/always_inline.h"
+#include "core/base/always_inline.h"
 
 namespace distdb::sim {
 

@@ -22,11 +22,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "core/base/types.h"
 #include "core/log/log_format.h"
 #include "core/log/segmented_log.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "core/testing/folder.h"
-#include "core/types.h"
 #include "sim/plan/action.h"
 
 namespace distdb::sim {

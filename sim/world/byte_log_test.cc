@@ -6,8 +6,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "core/base/value.h"
 #include "core/log/crc32c.h"
-#include "core/value.h"
 #include "gtest/gtest.h"
 #include "sim/choice/mix.h"
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 
 namespace distdb::sim {
 

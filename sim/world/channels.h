@@ -15,7 +15,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/choice/decision.h"
 #include "sim/world/run_state.h"
 

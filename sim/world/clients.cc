@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "core/client/command.h"
 #include "core/client_model.h"
-#include "core/command.h"
 #include "core/modes.h"
 #include "sim/plan/must_succeed.h"
 

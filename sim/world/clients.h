@@ -19,10 +19,10 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/client_model.h"
-#include "core/command.h"
 #include "core/event.h"
-#include "core/types.h"
 #include "sim/world/run_state.h"
 
 namespace distdb::sim {

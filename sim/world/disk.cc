@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/check.h"
-#include "core/fields.h"
+#include "core/base/check.h"
+#include "core/base/fields.h"
 
 namespace distdb::sim {
 

@@ -33,9 +33,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "core/base/types.h"
 #include "core/log/segmented_log.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/protocol/record.h"
 #include "sim/plan/action.h"
 #include "sim/world/byte_log.h"
 

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "absl/status/statusor.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "sim/plan/overload.h"
 
 namespace distdb::sim {

@@ -16,8 +16,8 @@
 
 #include "absl/status/status.h"
 #include "absl/types/span.h"
-#include "core/record.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/record.h"
 #include "sim/choice/about.h"
 #include "sim/plan/action.h"
 #include "sim/plan/single_faults.h"

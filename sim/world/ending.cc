@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "core/knob.h"
+#include "core/base/knob.h"
 #include "sim/plan/answers_pulls.h"
 
 namespace distdb::sim {

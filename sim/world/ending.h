@@ -10,7 +10,7 @@
 
 #include <optional>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/world/clients.h"
 #include "sim/world/run_state.h"
 

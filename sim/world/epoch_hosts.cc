@@ -4,7 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "core/epoch/closing_batch.h"
 #include "core/epoch/participant.h"
 #include "sim/adversary/named_signer.h"

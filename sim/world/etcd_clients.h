@@ -17,7 +17,7 @@
 #include <memory>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/checkers/etcd_guarantees.h"
 #include "sim/world/etcd_endpoint.h"
 #include "sim/world/run_state.h"

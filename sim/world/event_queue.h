@@ -22,8 +22,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/always_inline.h"
-#include "core/types.h"
+#include "core/base/always_inline.h"
+#include "core/base/types.h"
 #include "sim/world/bucket_wheel.h"
 #include "sim/world/min_heap.h"
 #include "sim/world/timed.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "gtest/gtest.h"
 #include "sim/choice/choice.h"
 #include "sim/world/world_test_util.h"

@@ -7,9 +7,9 @@
 #include <memory>
 #include <optional>
 
-#include "core/held_back.h"
-#include "core/node_set.h"
-#include "core/owed_tick.h"
+#include "core/base/node_set.h"
+#include "core/driver/held_back.h"
+#include "core/driver/owed_tick.h"
 #include "core/replica.h"
 #include "core/space/reclaimer.h"
 #include "sim/adversary/signatures.h"

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/node_set.h"
+#include "core/base/node_set.h"
 #include "sim/plan/changes.h"
 
 namespace distdb::sim {

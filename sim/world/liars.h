@@ -12,8 +12,8 @@
 #include <memory>
 #include <utility>
 
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/coalition.h"
 #include "sim/adversary/delay_picker.h"
 #include "sim/world/run_state.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "sim/world/message_size.h"
 #include "sim/world/transits.h"
 

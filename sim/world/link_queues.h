@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
+#include "core/base/types.h"
 #include "core/flow/in_transit.h"
-#include "core/types.h"
 #include "sim/observe/observer.h"
 #include "sim/world/channels.h"
 #include "sim/world/message_slab.h"

@@ -15,14 +15,14 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
 #include "core/config.h"
-#include "core/digest.h"
-#include "core/members.h"
 #include "core/membership/roster.h"
 #include "core/membership/tracker.h"
+#include "core/protocol/members.h"
+#include "core/protocol/signer.h"
 #include "core/replicator.h"
-#include "core/signer.h"
-#include "core/types.h"
 #include "sim/world/run_state.h"
 
 namespace distdb::sim {

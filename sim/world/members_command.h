@@ -22,10 +22,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "core/members.h"
+#include "core/base/node_set.h"
 #include "core/membership/change_command.h"
 #include "core/membership/planner.h"
-#include "core/node_set.h"
+#include "core/protocol/members.h"
 #include "core/replica.h"
 #include "sim/adversary/dice.h"
 #include "sim/plan/action.h"

@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/digest.h"
-#include "core/message.h"
+#include "core/base/digest.h"
+#include "core/protocol/message.h"
 
 namespace distdb::sim {
 

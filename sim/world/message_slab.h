@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/always_inline.h"
-#include "core/check.h"
-#include "core/message.h"
+#include "core/base/always_inline.h"
+#include "core/base/check.h"
+#include "core/protocol/message.h"
 
 namespace distdb::sim {
 

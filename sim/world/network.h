@@ -14,9 +14,9 @@
 #include <optional>
 #include <vector>
 
-#include "core/always_inline.h"
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/always_inline.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/delay_picker.h"
 #include "sim/choice/choice.h"
 #include "sim/observe/fault_counters.h"

@@ -17,8 +17,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/types.h"
 #include "sim/world/drifting_clock.h"
 
 namespace distdb::sim {

@@ -17,12 +17,12 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "core/check.h"
+#include "core/base/check.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/node_set.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "sim/choice/decision.h"
 #include "sim/observe/fault_counters.h"
 #include "sim/plan/action.h"

@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "sim/plan/must_succeed.h"
 #include "sim/world/check_handler.h"
 #include "sim/world/nodes.h"

@@ -7,8 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "core/base/node_set.h"
 #include "core/effects.h"
-#include "core/node_set.h"
 #include "sim/observe/fault_counters.h"
 #include "sim/world/agenda.h"
 

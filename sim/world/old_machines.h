@@ -17,11 +17,11 @@
 #include <memory>
 
 #include "absl/types/span.h"
+#include "core/base/types.h"
 #include "core/config.h"
 #include "core/event.h"
-#include "core/record.h"
+#include "core/protocol/record.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "sim/adversary/ordered/intruder.h"
 #include "sim/world/channels.h"
 #include "sim/world/machines.h"

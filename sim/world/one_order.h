@@ -12,9 +12,9 @@
 #include <map>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/replica.h"
-#include "core/types.h"
 
 namespace distdb::sim {
 

@@ -5,9 +5,9 @@
 #include <utility>
 #include <variant>
 
-#include "core/digest_signer.h"
-#include "core/mix.h"
-#include "core/next_members.h"
+#include "core/base/mix.h"
+#include "core/protocol/digest_signer.h"
+#include "core/protocol/next_members.h"
 
 namespace distdb::sim {
 namespace {

@@ -16,10 +16,10 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/members.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/protocol/members.h"
 #include "sim/plan/action.h"
 #include "sim/world/machines.h"
 #include "sim/world/members_command.h"

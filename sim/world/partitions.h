@@ -10,7 +10,7 @@
 
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/plan/action.h"
 
 namespace distdb::sim {

@@ -1,5 +1,5 @@
 // DrawnRareEvents: decides for one node of a run what happens at the rare-event
-// points of core (core/rare_event.h).
+// points of core (core/base/rare_event.h).
 //
 // How often each point strikes is part of the plan (fully off in most runs);
 // whether it strikes this time is asked of the Chooser. Where the plan names a
@@ -8,8 +8,8 @@
 #ifndef DISTDB_SIM_WORLD_RARE_EVENTS_H_
 #define DISTDB_SIM_WORLD_RARE_EVENTS_H_
 
-#include "core/rare_event.h"
-#include "core/types.h"
+#include "core/base/rare_event.h"
+#include "core/base/types.h"
 #include "sim/choice/choice.h"
 #include "sim/choice/fingerprint_table.h"
 #include "sim/observe/fault_counters.h"

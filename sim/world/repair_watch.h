@@ -11,11 +11,11 @@
 #include <array>
 #include <cstdint>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/node_set.h"
 #include "core/replica/apply_loop.h"
-#include "core/types.h"
 
 namespace distdb::sim {
 

@@ -15,8 +15,8 @@
 #include <map>
 #include <vector>
 
-#include "core/message.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/protocol/message.h"
 #include "sim/choice/about.h"
 #include "sim/plan/action.h"
 

@@ -9,8 +9,8 @@
 
 #include <cstdint>
 
-#include "core/digest.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
 #include "sim/adversary/signatures.h"
 #include "sim/choice/choice.h"
 #include "sim/choice/fingerprint_table.h"

@@ -4,7 +4,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/etcd/apply.h"
 #include "sim/plan/etcd_requests.h"
 

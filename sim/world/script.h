@@ -18,13 +18,13 @@
 #include <vector>
 
 #include "absl/types/span.h"
+#include "core/base/payload.h"
+#include "core/base/types.h"
 #include "core/effects.h"
 #include "core/event.h"
-#include "core/message.h"
-#include "core/payload.h"
-#include "core/record.h"
+#include "core/protocol/message.h"
+#include "core/protocol/record.h"
 #include "core/store/lineage.h"
-#include "core/types.h"
 #include "sim/observe/rare_steps.h"
 #include "sim/plan/action.h"
 #include "sim/world/agenda.h"

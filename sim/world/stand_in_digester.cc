@@ -5,8 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/little_endian.h"
-#include "core/mix.h"
+#include "core/base/little_endian.h"
+#include "core/base/mix.h"
 
 namespace distdb::sim {
 

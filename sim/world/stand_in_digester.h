@@ -8,8 +8,8 @@
 #define DISTDB_SIM_WORLD_STAND_IN_DIGESTER_H_
 
 #include "absl/strings/string_view.h"
-#include "core/digest.h"
-#include "core/types.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
 
 namespace distdb::sim {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "core/always_inline.h"
+#include "core/base/always_inline.h"
 #include "sim/observe/json_fields.h"
 #include "sim/world/wire.h"
 

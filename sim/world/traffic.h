@@ -24,10 +24,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/types.h"
+#include "core/protocol/message.h"
 #include "sim/adversary/delay_picker.h"
 #include "sim/choice/choice.h"
 #include "sim/observe/observer.h"

@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/types.h"
 #include "sim/world/run_state.h"
 
 namespace distdb::sim {

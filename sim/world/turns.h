@@ -11,7 +11,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "sim/world/agenda.h"
 #include "sim/world/run_state.h"
 #include "sim/world/traffic.h"

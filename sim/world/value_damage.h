@@ -16,8 +16,8 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "core/base/types.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "sim/world/run_state.h"
 
 namespace distdb::sim {

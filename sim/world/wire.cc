@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "absl/status/statusor.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/codec/frame.h"
 
 namespace distdb::sim {

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/message.h"
+#include "core/protocol/message.h"
 
 namespace distdb::sim {
 

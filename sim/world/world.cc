@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/check.h"
+#include "core/base/check.h"
 #include "sim/checkers/claims.h"
 #include "sim/plan/changes.h"
 #include "sim/plan/declaration.h"

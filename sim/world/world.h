@@ -38,10 +38,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/digest.h"
+#include "core/base/digest.h"
+#include "core/base/types.h"
 #include "core/event.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "sim/checkers/checker.h"
 #include "sim/choice/choice.h"
 #include "sim/observe/digest_names.h"

@@ -9,9 +9,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/strip.h"
-#include "core/check.h"
-#include "core/command.h"
-#include "core/transaction.h"
+#include "core/base/check.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 
 namespace distdb {
 

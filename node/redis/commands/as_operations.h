@@ -10,8 +10,8 @@
 #include <cstddef>
 #include <vector>
 
-#include "core/command.h"
-#include "core/transaction.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 
 namespace distdb {
 

@@ -8,7 +8,7 @@
 #include <functional>
 #include <utility>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/read/read_gate.h"
 #include "net/event_loop.h"
 #include "node/api/backend.h"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "core/command.h"
-#include "core/types.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "net/resp/reply_writer.h"
 #include "node/api/backend.h"
 #include "node/redis/commands/scan_cursors.h"

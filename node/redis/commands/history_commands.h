@@ -21,7 +21,7 @@
 #ifndef DISTDB_NODE_REDIS_COMMANDS_HISTORY_COMMANDS_H_
 #define DISTDB_NODE_REDIS_COMMANDS_HISTORY_COMMANDS_H_
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/store/store.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/task.h"

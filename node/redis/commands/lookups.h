@@ -7,7 +7,7 @@
 #include <functional>
 #include <string>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "net/resp/reply_writer.h"
 #include "node/redis/commands/task.h"
 

@@ -14,7 +14,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "net/resp/reply_writer.h"
 #include "node/redis/commands/task.h"
 

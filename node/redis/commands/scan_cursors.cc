@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "core/command.h"
-#include "core/mix.h"
+#include "core/base/mix.h"
+#include "core/client/command.h"
 
 namespace distdb {
 namespace {

@@ -32,7 +32,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 
 namespace distdb {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/store/glob.h"
 #include "net/resp/reply_writer.h"
 #include "node/api/backend.h"

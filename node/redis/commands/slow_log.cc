@@ -2,7 +2,7 @@
 
 #include <ctime>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/redis/commands/request_note.h"
 
 namespace distdb {

@@ -18,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/redis/commands/request_note.h"
 
 namespace distdb {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "core/transaction.h"
+#include "core/client/transaction.h"
 #include "net/resp/reply_writer.h"
 #include "node/redis/commands/task.h"
 

@@ -10,7 +10,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
-#include "core/transaction.h"
+#include "core/client/transaction.h"
 #include "node/redis/commands/answers.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/numbers.h"

@@ -24,7 +24,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "core/read/read_gate.h"
 #include "net/resp/reply_writer.h"
 #include "node/redis/commands/request_note.h"

@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
-#include "core/command.h"
-#include "core/transaction.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 #include "net/resp/reply_writer.h"
 #include "node/redis/commands/multi_get.h"
 #include "node/redis/commands/task.h"

@@ -24,8 +24,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "core/client/transaction.h"
 #include "core/store/arrivals.h"
-#include "core/transaction.h"
 #include "node/redis/commands/task.h"
 
 namespace distdb {

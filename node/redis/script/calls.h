@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/command.h"
+#include "core/client/command.h"
 #include "node/api/users.h"
 #include "node/redis/commands/command_context.h"
 #include "node/redis/commands/task.h"

@@ -4,11 +4,11 @@
 #include <vector>
 
 #include "core/apply/operations.h"
-#include "core/command.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 #include "core/store/arrivals.h"
 #include "core/store/store.h"
 #include "core/store/transaction_codec.h"
-#include "core/transaction.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "node/api/users.h"

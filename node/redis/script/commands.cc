@@ -15,7 +15,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/client/command.h"
 #include "net/resp/reply_writer.h"
 #include "node/api/users.h"
 #include "node/redis/commands/answers.h"

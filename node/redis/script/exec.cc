@@ -9,8 +9,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
-#include "core/transaction.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 #include "net/resp/reply_writer.h"
 #include "node/redis/commands/task.h"
 #include "node/redis/commands/watched.h"

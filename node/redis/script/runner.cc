@@ -12,9 +12,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/command.h"
+#include "core/base/types.h"
+#include "core/client/command.h"
 #include "core/replica/write_checks.h"
-#include "core/types.h"
 #include "net/event_loop.h"
 #include "node/redis/script/space.h"
 

@@ -10,11 +10,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "core/apply/operations.h"
-#include "core/command.h"
+#include "core/client/command.h"
+#include "core/client/transaction.h"
 #include "core/etcd/apply.h"
 #include "core/store/entry.h"
 #include "core/store/transaction_codec.h"
-#include "core/transaction.h"
 
 namespace distdb {
 namespace {

@@ -24,9 +24,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "core/client/transaction.h"
 #include "core/store/arrivals.h"
 #include "core/store/store.h"
-#include "core/transaction.h"
 
 namespace distdb {
 

@@ -9,10 +9,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "node/log/directory.h"
 #include "node/sim/cases/machines.h"
 #include "node/sim/cases/members_test_util.h"
 #include "node/testing/program.h"
+#include "node/wal/directory.h"
 #include "sim/host/host.h"
 
 namespace distdb {

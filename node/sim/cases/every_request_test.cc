@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "node/config/cluster_files.h"
 #include "node/demo/local_cluster.h"
 #include "node/redis/commands/commands.h"

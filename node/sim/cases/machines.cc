@@ -16,7 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
-#include "core/check.h"
+#include "core/base/check.h"
 #include "net/unique_fd.h"
 #include "node/command/child_process.h"
 #include "node/sim/program.h"

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/types.h"
+#include "core/base/types.h"
 #include "net/event_loop.h"
 #include "node/command/child_process.h"
 #include "node/command/database_client.h"

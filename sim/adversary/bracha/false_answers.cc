@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "core/fields.h"
+#include "core/base/fields.h"
 #include "core/store/batch.h"
 #include "core/store/entry_codec.h"
 #include "core/store/store.h"

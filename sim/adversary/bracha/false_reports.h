@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "core/digest.h"
+#include "core/base/digest.h"
 #include "core/epoch/messages.h"
 #include "sim/adversary/dice.h"
 

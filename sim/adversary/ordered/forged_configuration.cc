@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "core/entry_format.h"
-#include "core/node_set.h"
+#include "core/base/node_set.h"
+#include "core/protocol/entry_format.h"
 
 namespace distdb::sim {
 namespace {

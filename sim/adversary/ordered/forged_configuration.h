@@ -4,7 +4,7 @@
 #ifndef DISTDB_SIM_ADVERSARY_ORDERED_FORGED_CONFIGURATION_H_
 #define DISTDB_SIM_ADVERSARY_ORDERED_FORGED_CONFIGURATION_H_
 
-#include "core/members.h"
+#include "core/protocol/members.h"
 #include "sim/adversary/dice.h"
 
 namespace distdb::sim {

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/message.h"
+#include "core/protocol/message.h"
 #include "core/replica.h"
 
 namespace distdb::sim {

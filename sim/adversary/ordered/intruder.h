@@ -10,8 +10,8 @@
 
 #include "absl/strings/string_view.h"
 #include "core/config.h"
-#include "core/digest_signer.h"
-#include "core/signer.h"
+#include "core/protocol/digest_signer.h"
+#include "core/protocol/signer.h"
 #include "sim/adversary/tamperer.h"
 #include "sim/choice/choice.h"
 #include "sim/observe/fault_counters.h"

@@ -13,12 +13,12 @@
 #include <map>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/effects.h"
-#include "core/message.h"
-#include "core/node_set.h"
 #include "core/ordered/inspector.h"
+#include "core/protocol/message.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "sim/adversary/dice.h"
 #include "sim/plan/plan.h"
 

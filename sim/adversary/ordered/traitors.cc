@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "core/next_members.h"
+#include "core/consensus/messages.h"
 #include "core/ordered/proofs.h"
-#include "core/sequence/messages.h"
+#include "core/protocol/next_members.h"
 #include "sim/adversary/ordered/forged_configuration.h"
 #include "sim/adversary/ordered/illicit_writes.h"
 #include "sim/plan/changes.h"

@@ -15,12 +15,12 @@
 #include <optional>
 #include <vector>
 
-#include "core/digest_signer.h"
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/message.h"
-#include "core/node_set.h"
-#include "core/signer.h"
-#include "core/types.h"
+#include "core/protocol/digest_signer.h"
+#include "core/protocol/message.h"
+#include "core/protocol/signer.h"
 #include "sim/adversary/ordered/pattern.h"
 #include "sim/adversary/ordered/tricks.h"
 #include "sim/adversary/players.h"

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/digest_signer.h"
-#include "core/members.h"
-#include "core/next_members.h"
 #include "core/ordered/disk_certificates.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
+#include "core/protocol/digest_signer.h"
+#include "core/protocol/members.h"
+#include "core/protocol/next_members.h"
 #include "core/store/batch.h"
 #include "sim/plan/changes.h"
 

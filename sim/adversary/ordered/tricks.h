@@ -37,12 +37,12 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/node_set.h"
+#include "core/base/types.h"
 #include "core/event.h"
-#include "core/message.h"
-#include "core/node_set.h"
 #include "core/ordered/inspector.h"
+#include "core/protocol/message.h"
 #include "core/replica.h"
-#include "core/types.h"
 #include "sim/adversary/stage.h"
 
 namespace distdb::sim {

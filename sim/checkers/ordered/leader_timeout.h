@@ -3,9 +3,9 @@
 #ifndef DISTDB_SIM_CHECKERS_ORDERED_LEADER_TIMEOUT_H_
 #define DISTDB_SIM_CHECKERS_ORDERED_LEADER_TIMEOUT_H_
 
+#include "core/base/types.h"
 #include "core/ordered/inspector.h"
 #include "core/replica.h"
-#include "core/types.h"
 
 namespace distdb::sim {
 

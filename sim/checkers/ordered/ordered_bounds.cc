@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "core/largest.h"
+#include "core/base/largest.h"
 #include "core/ordered/limits.h"
 #include "core/ordered/messages.h"
 #include "core/replica.h"

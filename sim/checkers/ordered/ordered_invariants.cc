@@ -5,9 +5,9 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "core/members.h"
 #include "core/ordered/messages.h"
 #include "core/ordered/proofs.h"
+#include "core/protocol/members.h"
 #include "core/replica.h"
 #include "sim/observe/describe.h"
 

@@ -29,8 +29,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/payload.h"
 #include "core/ordered/inspector.h"
-#include "core/payload.h"
 #include "sim/checkers/checker.h"
 
 namespace distdb::sim {

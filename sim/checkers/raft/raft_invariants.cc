@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "core/members.h"
+#include "core/protocol/members.h"
 #include "core/replica.h"
 #include "sim/observe/describe.h"
 

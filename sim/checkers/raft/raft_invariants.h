@@ -24,7 +24,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/payload.h"
+#include "core/base/payload.h"
 #include "core/raft/engine.h"
 #include "core/raft/messages.h"
 #include "sim/checkers/checker.h"
