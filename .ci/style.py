@@ -56,7 +56,7 @@ READERS = {
     'core/ordered/inspector.h': ('core/replica/log_tail.cc', 'sim/adversary/ordered/',
                                  'sim/checkers/applied_index.h', 'sim/checkers/ordered/',
                                  'sim/trace/ordered_tracer.'),
-    'core/ordered/messages.h': ('core/modes.cc', 'node/run/vote_pacer.', 'sim/adversary/ordered/',
+    'core/ordered/messages.h': ('core/modes.cc', 'core/flow/vote_pacer.', 'sim/adversary/ordered/',
                                 'sim/checkers/ordered/', 'sim/narration/ordered_phrases.',
                                 'sim/trace/ordered_tracer.', 'node/salvage/sparse_log'),
     'core/raft/engine.h': ('core/modes.cc', 'core/replica/log_tail.cc',

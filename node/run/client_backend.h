@@ -27,6 +27,7 @@
 #include "core/client/command.h"
 #include "core/flow/admission.h"
 #include "core/flow/baseline.h"
+#include "core/flow/write_gate.h"
 #include "core/read/live_status.h"
 #include "core/read/read_scope.h"
 #include "core/service/messages.h"
@@ -44,7 +45,6 @@
 #include "node/run/reporter.h"
 #include "node/run/request_gate.h"
 #include "node/run/user_directory.h"
-#include "node/run/write_gate.h"
 #include "node/status/cluster_stats.h"
 
 namespace distdb {

@@ -23,6 +23,7 @@
 #include "core/base/node_set.h"
 #include "core/config.h"
 #include "core/event.h"
+#include "core/flow/quorum_gate.h"
 #include "core/modes.h"
 #include "core/replica.h"
 #include "core/replica/health.h"
@@ -44,7 +45,6 @@
 #include "node/run/memory_care.h"
 #include "node/run/port_options.h"
 #include "node/run/ports.h"
-#include "node/run/quorum_gate.h"
 #include "node/run/vote_log.h"
 #include "node/status/status_text.h"
 

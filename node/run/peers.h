@@ -16,6 +16,9 @@
 #include "core/base/node_set.h"
 #include "core/base/types.h"
 #include "core/event.h"
+#include "core/flow/observer_mail.h"
+#include "core/flow/quorum_gate.h"
+#include "core/flow/vote_pacer.h"
 #include "core/protocol/message.h"
 #include "core/replica.h"
 #include "net/event_loop.h"
@@ -26,9 +29,6 @@
 #include "node/logging/narrator.h"
 #include "node/members/finder.h"
 #include "node/members/own_addresses.h"
-#include "node/run/observer_mail.h"
-#include "node/run/quorum_gate.h"
-#include "node/run/vote_pacer.h"
 
 namespace distdb {
 

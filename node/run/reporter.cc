@@ -11,6 +11,7 @@
 
 #include "core/base/version.h"
 #include "core/config.h"
+#include "core/flow/quorum_gate.h"
 #include "core/modes.h"
 #include "core/protocol/fault.h"
 #include "core/protocol/members.h"

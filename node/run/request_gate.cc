@@ -1,5 +1,6 @@
 #include "node/run/request_gate.h"
 
+#include "core/flow/quorum_gate.h"
 #include "node/status/status_text.h"
 
 namespace distdb {

@@ -19,6 +19,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "core/base/types.h"
+#include "core/flow/quorum_gate.h"
 #include "core/modes.h"
 #include "core/protocol/fault.h"
 #include "core/replica/health.h"

@@ -21,6 +21,7 @@
 #include "core/base/largest.h"
 #include "core/base/types.h"
 #include "core/config.h"
+#include "core/flow/quorum_gate.h"
 #include "core/membership/node_names.h"
 #include "core/modes.h"
 #include "core/protocol/fault.h"
@@ -622,14 +623,6 @@ absl::string_view NameOf(membership::Founding::State state) {
       break;
   }
   return "done";
-}
-
-std::string DescribeAwaited(NodeSet awaited, int missing) {
-  return absl::StrCat(
-      "this node is new or has lost data, and must first ask its peers whether "
-      "it has voted before: start ",
-      missing < awaited.size() ? absl::StrCat(missing, " of ") : "",
-      membership::Names(awaited));
 }
 
 bool IsMemoryFull(const NodeView& view) {

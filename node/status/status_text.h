@@ -45,13 +45,6 @@ inline constexpr char kAwaitsFounding[] =
     "needs the current members.current beside its configuration file. If too "
     "few have the data, restore a backup into a new cluster";
 
-// The same for Founding::LacksFounders.
-inline constexpr char kAwaitsFounders[] =
-    "this node has no data, and serves nothing until a majority of the voters "
-    "founds the cluster with it. If the cluster is new, start them, or repeat "
-    "an interrupted `distdb found`. If they have lost their data, restore a "
-    "backup into a new cluster";
-
 // The value of the status field `founding`.
 absl::string_view NameOf(membership::Founding::State state);
 
@@ -235,9 +228,6 @@ std::vector<std::optional<uint64_t>> InstancesBehind(const NodeView& view);
 // the leader, and `release` says what a member runs. One whose
 // clock is wrong has `clock=+3600.0s`, and one that is proven to be Byzantine `faulty=yes`.
 std::string NodesText(const NodeView& view);
-
-// Why a node waits for `missing` of these nodes, and the remedy.
-std::string DescribeAwaited(NodeSet awaited, int missing);
 
 // Whether a member has no memory left for data, so that all refuse what adds some.
 bool IsMemoryFull(const NodeView& view);

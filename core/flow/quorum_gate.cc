@@ -1,4 +1,4 @@
-#include "node/run/quorum_gate.h"
+#include "core/flow/quorum_gate.h"
 
 #include <algorithm>
 #include <utility>
@@ -10,10 +10,18 @@
 #include "core/client/command.h"
 #include "core/config.h"
 #include "core/event.h"
+#include "core/membership/node_names.h"
 #include "core/service/command_bytes.h"
-#include "node/status/status_text.h"
 
 namespace distdb {
+
+std::string DescribeAwaited(NodeSet awaited, int missing) {
+  return absl::StrCat(
+      "this node is new or has lost data, and must first ask its peers whether "
+      "it has voted before: start ",
+      missing < awaited.size() ? absl::StrCat(missing, " of ") : "",
+      membership::Names(awaited));
+}
 
 void QuorumGate::Add(Request request, Time now) {
   const size_t bytes = sizeof(Waiting) + BytesWritten(request.command);

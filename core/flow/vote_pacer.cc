@@ -1,4 +1,4 @@
-#include "node/run/vote_pacer.h"
+#include "core/flow/vote_pacer.h"
 
 #include <utility>
 

@@ -13,12 +13,13 @@
 // once. RefuseNothingBefore extends both. The oldest are refused early where
 // more than kBytesMax wait.
 
-#ifndef DISTDB_NODE_RUN_QUORUM_GATE_H_
-#define DISTDB_NODE_RUN_QUORUM_GATE_H_
+#ifndef DISTDB_CORE_FLOW_QUORUM_GATE_H_
+#define DISTDB_CORE_FLOW_QUORUM_GATE_H_
 
 #include <algorithm>
 #include <cstddef>
 #include <deque>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -30,6 +31,16 @@
 #include "core/modes.h"
 
 namespace distdb {
+
+// Why a node serves nothing while Founding::LacksFounders, and the remedy.
+inline constexpr char kAwaitsFounders[] =
+    "this node has no data, and serves nothing until a majority of the voters "
+    "founds the cluster with it. If the cluster is new, start them, or repeat "
+    "an interrupted `distdb found`. If they have lost their data, restore a "
+    "backup into a new cluster";
+
+// Why a node waits for `missing` of these nodes, and the remedy.
+std::string DescribeAwaited(NodeSet awaited, int missing);
 
 class QuorumGate {
  public:
@@ -106,4 +117,4 @@ class QuorumGate {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NODE_RUN_QUORUM_GATE_H_
+#endif  // DISTDB_CORE_FLOW_QUORUM_GATE_H_

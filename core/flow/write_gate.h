@@ -18,8 +18,8 @@
 // bytes wait, all of them pass at the end of the turn, so the gate never holds
 // more than that and what one turn brings.
 
-#ifndef DISTDB_NODE_RUN_WRITE_GATE_H_
-#define DISTDB_NODE_RUN_WRITE_GATE_H_
+#ifndef DISTDB_CORE_FLOW_WRITE_GATE_H_
+#define DISTDB_CORE_FLOW_WRITE_GATE_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -77,4 +77,4 @@ class WriteGate {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NODE_RUN_WRITE_GATE_H_
+#endif  // DISTDB_CORE_FLOW_WRITE_GATE_H_

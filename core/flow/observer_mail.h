@@ -11,8 +11,8 @@
 // An observer that asks for something has a client that waits. It gets all that was held, and
 // nothing is held for it for the next interval. The links get its messages in their order.
 
-#ifndef DISTDB_NODE_RUN_OBSERVER_MAIL_H_
-#define DISTDB_NODE_RUN_OBSERVER_MAIL_H_
+#ifndef DISTDB_CORE_FLOW_OBSERVER_MAIL_H_
+#define DISTDB_CORE_FLOW_OBSERVER_MAIL_H_
 
 #include <array>
 #include <cstddef>
@@ -66,4 +66,4 @@ class ObserverMail {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NODE_RUN_OBSERVER_MAIL_H_
+#endif  // DISTDB_CORE_FLOW_OBSERVER_MAIL_H_

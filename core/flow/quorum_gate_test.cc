@@ -1,4 +1,4 @@
-#include "node/run/quorum_gate.h"
+#include "core/flow/quorum_gate.h"
 
 #include <gtest/gtest.h>
 

@@ -8,8 +8,8 @@
 // stopped voting gets each one, as it can fetch only a log for which it has f + 1 equal votes. To
 // the protocol, the rest is delay and loss.
 
-#ifndef DISTDB_NODE_RUN_VOTE_PACER_H_
-#define DISTDB_NODE_RUN_VOTE_PACER_H_
+#ifndef DISTDB_CORE_FLOW_VOTE_PACER_H_
+#define DISTDB_CORE_FLOW_VOTE_PACER_H_
 
 #include <array>
 #include <functional>
@@ -63,4 +63,4 @@ class VotePacer {
 
 }  // namespace distdb
 
-#endif  // DISTDB_NODE_RUN_VOTE_PACER_H_
+#endif  // DISTDB_CORE_FLOW_VOTE_PACER_H_

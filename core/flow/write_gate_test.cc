@@ -1,4 +1,4 @@
-#include "node/run/write_gate.h"
+#include "core/flow/write_gate.h"
 
 #include <gtest/gtest.h>
 
@@ -19,7 +19,7 @@ Request WriteOf(uint64_t id, size_t bytes = 1) {
           Write{{{MutationKind::kPut, "k", std::string(bytes, 'v')}}}};
 }
 
-std::vector<uint64_t> Ids(const std::vector<Request>& requests) {
+std::vector<uint64_t> PassedIds(const std::vector<Request>& requests) {
   std::vector<uint64_t> ids;
   for (const Request& each : requests) ids.push_back(each.request.value());
   return ids;
@@ -39,7 +39,7 @@ Time FirstOfThreeWritesAgain(WriteGate& gate) {
 TEST(WriteGateTest, AWriteThatIsAlonePassesAtOnce) {
   WriteGate gate;
   gate.Add(WriteOf(1), kNow);
-  EXPECT_EQ(Ids(gate.Open(kNow, /*under_way=*/false)),
+  EXPECT_EQ(PassedIds(gate.Open(kNow, /*under_way=*/false)),
             std::vector<uint64_t>{1});
   EXPECT_TRUE(gate.Open(kNow, false).empty()) << "once";
   EXPECT_EQ(gate.OpensAt(false), kNever);
@@ -51,7 +51,7 @@ TEST(WriteGateTest, OthersWaitForItAndPassTogether) {
   EXPECT_TRUE(gate.Open(kNow, /*under_way=*/true).empty());
   gate.Add(WriteOf(2), kNow + kMillisecond);
   EXPECT_TRUE(gate.Open(kNow + kMillisecond, true).empty());
-  EXPECT_EQ(Ids(gate.Open(kNow + 2 * kMillisecond, false)),
+  EXPECT_EQ(PassedIds(gate.Open(kNow + 2 * kMillisecond, false)),
             (std::vector<uint64_t>{1, 2}));
 }
 

@@ -1,4 +1,4 @@
-#include "node/run/observer_mail.h"
+#include "core/flow/observer_mail.h"
 
 #include <algorithm>
 
