@@ -8,6 +8,7 @@
 #define DISTDB_CORE_FLOW_IN_TRANSIT_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 
 #include "absl/container/flat_hash_set.h"

@@ -1,5 +1,6 @@
 #include "sim/world/admissions.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -26,21 +27,29 @@ void Admissions::Receive(NodeId node, uint64_t number) {
 
 void Admissions::Admit(NodeId node) {
   const Replica* const replica = nodes_.replica(node);
-  auto& [admission, baseline, admit_at] = processes_.at(node);
+  auto& [admission, baseline, gate, admit_at] = processes_.at(node);
   if (replica == nullptr || run_.now() < admit_at) return;
   admit_at = kNever;
+  const auto has_writes = [&] {
+    const Replica* const running =
+        nodes_.replica(node);  // A step may crash it.
+    return running != nullptr && running->Memory().waiting_writes > 0;
+  };
   for (Request& write : admission.TakeAdmitted(
            run_.now(),
-           {.has_writes = replica->Memory().waiting_writes > 0,
+           {.has_writes = has_writes(),
            .members = replica->Members().size(),
            .baseline = baseline.Latency(
                replica->Voters(),
                replica->replicator().Leads().value_or(Leadership()).leader,
                FixedFsyncTime(run_.plan, node))}))
+    gate.Add(std::move(write), run_.now());
+  for (Request& write : gate.Open(run_.now(), has_writes()))
     nodes_.Step(node, std::move(write));
   for (const Reply& refusal : admission.TakeRefused())
     clients_.OnReply(run_.now(), node, refusal);
-  Schedule(node, admission.NextDeadline());
+  Schedule(node,
+           std::min(admission.NextDeadline(), gate.OpensAt(has_writes())));
 }
 
 void Admissions::Ping(NodeId node, NodeId peer) {

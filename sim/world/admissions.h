@@ -1,5 +1,5 @@
-// Admissions: the admission control of each running node (core/flow/admission.h), through which
-// the writes of the open-loop clients reach its replica, as in node/run/client_backend.cc.
+// Admissions: the admission control and the write gate of each running node (core/flow), through
+// which the writes of the open-loop clients reach its replica, as in node/run/client_backend.cc.
 
 #ifndef DISTDB_SIM_WORLD_ADMISSIONS_H_
 #define DISTDB_SIM_WORLD_ADMISSIONS_H_
@@ -9,6 +9,7 @@
 
 #include "core/flow/admission.h"
 #include "core/flow/baseline.h"
+#include "core/flow/write_gate.h"
 #include "sim/checkers/checker.h"
 #include "sim/world/nodes.h"
 #include "sim/world/open_loop.h"
@@ -45,6 +46,7 @@ class Admissions final : public Checker {
 
     flow::Admission admission;
     flow::Baseline baseline;
+    WriteGate gate;
     Time admit_at = kNever;  // Of the earliest kAdmit on the agenda.
   };
 

@@ -31,6 +31,7 @@ class Agenda {
     kBeginFsync,     // of node, in incarnation `number`
     kCompleteFsync,  // of node, in incarnation `number`
     kCrash,          // of node, by chance, in incarnation `number`
+    kHeldVote,       // of node is due, in incarnation `number`
     kLoad,           // of node; number: the token of the record
     kAction,         // number: index into the plan's actions
     kRestart,        // of node, from incarnation `number`

@@ -10,6 +10,7 @@
 #include "core/base/node_set.h"
 #include "core/driver/held_back.h"
 #include "core/driver/owed_tick.h"
+#include "core/flow/vote_pacer.h"
 #include "core/replica.h"
 #include "core/space/reclaimer.h"
 #include "sim/adversary/signatures.h"
@@ -53,6 +54,8 @@ struct Host {
   HeldBack<HeldMessage> held = {};
   OwedTick owed = {};
   RepairWatch repair = {};
+  // With Plan::overload, where links are those of real nodes. Other runs delay any vote by chance.
+  std::unique_ptr<VotePacer> votes = nullptr;
 
   // By peer: when this node is to hear what its clock shows. Empty: at once.
   std::vector<Time> hears_clock_at = {};

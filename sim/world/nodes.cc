@@ -117,6 +117,10 @@ void Nodes::Handle(const Agenda::Entry& entry) {
       return BeginFsync(node);
     case Kind::kCompleteFsync:
       return CompleteFsync(node);
+    case Kind::kHeldVote:
+      if (host.votes->ReleasesAt() <= run_.now())
+        host.votes->Release(run_.now());
+      return;
     case Kind::kCrash:
       if (MayCrash(node)) CrashAtDisk(node, FaultName::kCrashAtFsync);
       return;
@@ -181,6 +185,7 @@ void Nodes::Start(NodeId node) {
   host.hears_clock_at.assign(hosts_.size(), Time(0));
   host.owed = OwedTick();
   host.repair = RepairWatch();
+  if (run_.plan.overload.IsOn()) host.votes = NewVotePacer(node);
   for (Observer* observer : run_.audience.all()) {
     observer->OnStart(run_.now(), node, host.disk.records());
   }

@@ -109,6 +109,11 @@ class Nodes {
     HostOf(node).hears_clock_at[peer.value()] = run_.now();
     TellClock(node, peer);
   }
+  // Before the step that handles it.
+  void NoteReceived(NodeId node, const Receive& received) {
+    if (VotePacer* const votes = HostOf(node).votes.get())
+      votes->Hear(received.from, received.message, run_.now());
+  }
   // Whether a majority of the clocks that it hears after the healing agrees now.
   bool CanKnowTime(NodeId node) const;
   WallTime WallTimeOf(NodeId node) const {
@@ -182,6 +187,8 @@ class Nodes {
   // Sends the message in `slot` in the name of one who holds it, and drops it
   // then. False: the sender has crashed meanwhile.
   bool Send(NodeId from, NodeSet to, Traffic::Slot slot);
+  std::unique_ptr<VotePacer> NewVotePacer(NodeId node);
+  void SendPaced(NodeId from, NodeSet to, Traffic::Slot slot);
   bool CrashesWhileSending(NodeId from, NodeSet to, Traffic::Slot slot);
   // Sends it to those whom it reaches before the crash.
   void SendToSome(NodeId from, NodeSet to, Traffic::Slot slot);

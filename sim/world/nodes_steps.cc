@@ -2,6 +2,7 @@
 // as event.h and effects.h state them.
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -210,6 +211,8 @@ bool Nodes::Send(NodeId from, NodeSet to, Traffic::Slot slot) {
                        CrashesWhileSending(from, to, slot);
   if (crashes) {
     SendToSome(from, to, slot);
+  } else if (HostOf(from).votes != nullptr) {
+    SendPaced(from, to, slot);
   } else {
     traffic_.Send(from, to, slot);
   }
@@ -218,6 +221,28 @@ bool Nodes::Send(NodeId from, NodeSet to, Traffic::Slot slot) {
   run_.Count(FaultName::kCrashWhileSending);
   CrashByChance(from);
   return false;
+}
+
+std::unique_ptr<VotePacer> Nodes::NewVotePacer(NodeId node) {
+  return std::make_unique<VotePacer>(
+      [this, node](NodeSet to, const Message& message) {
+        const Traffic::Slot slot = traffic_.messages().Add(Message(message));
+        traffic_.Send(node, to, slot);
+        traffic_.messages().Drop(slot);
+      });
+}
+
+void Nodes::SendPaced(NodeId from, NodeSet to, Traffic::Slot slot) {
+  Host& host = HostOf(from);
+  const Time was_due = host.votes->ReleasesAt();
+  host.votes->SetVoters(host.replica->Voters());
+  // A copy, since the pacer adds messages to the slab.
+  host.votes->Send(to, Message(traffic_.messages()[slot]), run_.now());
+  const Time due = host.votes->ReleasesAt();
+  if (due != was_due && due != kNever) {
+    run_.agenda.Push(due, Agenda::Kind::kHeldVote, from, NodeId(),
+                     host.incarnation);
+  }
 }
 
 bool Nodes::CrashesWhileSending(NodeId from, NodeSet to, Traffic::Slot slot) {

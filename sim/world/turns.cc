@@ -48,6 +48,7 @@ NodeId Turns::HandlerOf(const Agenda::Entry& entry) const {
     case Kind::kWrite:
     case Kind::kBeginFsync:
     case Kind::kCompleteFsync:
+    case Kind::kHeldVote:
     case Kind::kLoad:
     case Kind::kDisconnect:
     case Kind::kRequest:

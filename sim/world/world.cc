@@ -96,6 +96,7 @@ inline void World::Arrive(uint64_t place) {
   if (machines_.may_change() && Divert(to, received.from)) return;
   if (!is_up) return;
   nodes_.TellClock(to, received.from);
+  nodes_.NoteReceived(to, received);
   nodes_.StepNow(to, received_);
 }
 
@@ -171,6 +172,7 @@ void World::Handle(const Entry& entry) {
     case Kind::kBeginFsync:
     case Kind::kCompleteFsync:
     case Kind::kCrash:
+    case Kind::kHeldVote:
     case Kind::kLoad:
       return nodes_.Handle(entry);
     case Kind::kAction:
