@@ -338,7 +338,7 @@ absl::Status Run(DatabaseClient& client, const ClusterListing& first,
   const Verb verb = request.verb;
   const bool trusts_none = verb == Verb::kUpgrade || IsOrderedByFiles();
   const bool retires_machine = verb == Verb::kRemove || verb == Verb::kReplace;
-  request.is_sure = absl::GetFlag(FLAGS_yes);
+  request.is_sure = verb != Verb::kLead && absl::GetFlag(FLAGS_yes);
   bool has_requested = false;
   using Step = ChangeCommand::Step;
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));

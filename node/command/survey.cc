@@ -138,6 +138,28 @@ int VotersThatAnswer(const Survey& survey) {
       .size();
 }
 
+int VotersThatAgree(const Survey& survey, absl::string_view status) {
+  return survey.voters
+      .Where([&](NodeId voter) {
+        return survey.answers.contains(voter) &&
+               HeadlineOf(survey.answers.at(voter).status) ==
+                   HeadlineOf(status);
+      })
+      .size();
+}
+
+// Its headline, if a correct voter shares that. Else it is marked as a claim.
+std::string Headline(const Survey& survey, NodeId speaker) {
+  const std::string& status = survey.answers.at(speaker).status;
+  const bool is_confirmed =
+      survey.liars == 0 || VotersThatAgree(survey, status) > survey.liars;
+  return absl::StrCat(
+      is_confirmed
+          ? ""
+          : absl::StrCat(kUnconfirmed, "node ", speaker.value() + 1, " says: "),
+      Printable(HeadlineOf(status)));
+}
+
 }  // namespace
 
 NodeSet FaultyInStatus(absl::string_view status) {
@@ -238,13 +260,11 @@ NodeId Survey::Speaker() const {
   const bool is_healthy = IsHealthy();
   const auto rank = [&](const auto& each) {
     const auto& [node, answer] = each;
-    const auto agrees = [&](const Answer& other) {
-      return HeadlineOf(other.status) == HeadlineOf(answer.status);
-    };
-    return std::tuple(
-        !faulty.Contains(node), FaultyInStatus(answer.status) == faulty,
-        voters.Contains(node), SaysHealthy(answer.status) == is_healthy,
-        std::ranges::count_if(std::views::values(answers), agrees));
+    const int agree = VotersThatAgree(*this, answer.status);
+    return std::tuple(!faulty.Contains(node), agree > liars,
+                      FaultyInStatus(answer.status) == faulty,
+                      voters.Contains(node),
+                      SaysHealthy(answer.status) == is_healthy, agree);
   };
   return std::ranges::max_element(answers, {}, rank)->first;
 }
@@ -258,10 +278,14 @@ std::string Survey::Remedy(NodeId faulty) const {
 
 std::string Survey::Status() const {
   const NodeSet faulty = Faulty();
-  const std::string& base = answers.at(Speaker()).status;
-  std::string text(HeadlineOf(base));
-  if (VotersThatAnswer(*this) <= liars)
-    text += "; too few voters have answered to confirm this";
+  const NodeId speaker = Speaker();
+  const std::string& base = answers.at(speaker).status;
+  std::string text = Headline(*this, speaker);
+  for (const auto& [node, answer] : answers) {
+    if (node != speaker && AdmitsDamage(answer.status))
+      absl::StrAppend(&text, "; node ", node.value() + 1,
+                      " reports damage to its data");
+  }
   absl::StrAppend(&text, "\nhealthy: ", IsHealthy() ? "yes" : "no", "\n");
   const auto add = [&text](absl::string_view name, NodeId node,
                            absl::string_view value) {
@@ -286,7 +310,7 @@ std::string Survey::Status() const {
                          HeadlineOf(answer.status) != HeadlineOf(base) &&
                          FaultyInStatus(answer.status) == faulty;
     constexpr size_t kShownBytes = 500;
-    if (differs || (AdmitsDamage(answer.status) && node != Speaker()))
+    if (differs || (AdmitsDamage(answer.status) && node != speaker))
       add("claim_of", node,
           Printable(HeadlineOf(answer.status).substr(0, kShownBytes)));
   }
@@ -302,10 +326,11 @@ std::string Survey::Status() const {
     };
     if (std::ranges::none_of(
             std::initializer_list<absl::string_view>{
-                "healthy:", "proven_faulty:", "proofs:", "faults_node_",
-                "accusation_", "remedy_", "claim_of_", "no_answer:"},
+                "summary:", "healthy:", "proven_faulty:", "proofs:",
+                "faults_node_", "accusation_", "remedy_", "claim_of_",
+                "no_answer:"},
             begins))
-      absl::StrAppend(&text, line, "\n");
+      absl::StrAppend(&text, Printable(line), "\n");
   }
   return text;
 }
