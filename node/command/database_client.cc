@@ -25,6 +25,7 @@
 #include "net/resp/client.h"
 #include "net/socket.h"
 #include "net/tls/client_port.h"
+#include "node/redis/subscriptions.h"
 
 namespace distdb {
 namespace {
@@ -472,7 +473,10 @@ absl::Status DatabaseClient::Watch(
       absl::StrReplaceAll(
           prefix, {{"\\", "\\\\"}, {"*", "\\*"}, {"?", "\\?"}, {"[", "\\["}}),
       "*");
-  status = AskOnce(*events, {{"PSUBSCRIBE", pattern}}, CallTimeout()).status();
+  status =
+      AskOnce(*events, {{"SUBSCRIBE", kFlushChannel}, {"PSUBSCRIBE", pattern}},
+              CallTimeout())
+          .status();
   if (status.ok()) on_start();
   while (status.ok()) {
     const Answers event =
@@ -482,8 +486,10 @@ absl::Status DatabaseClient::Watch(
       continue;
     }
     if (!event.ok()) return event.status();
-    // "pmessage", the pattern, the channel and the event.
     const std::vector<RespValue>& parts = event->front().elements;
+    if (parts.size() == 3 && parts[1].text == kFlushChannel)
+      return absl::AbortedError("a client has deleted all keys with FLUSHALL");
+    // "pmessage", the pattern, the channel and the event.
     if (parts.size() != 4) return Unexpected(event->front());
     const std::string key(absl::StripPrefix(parts[2].text, kChannel));
     absl::StatusOr<absl::optional<std::string>> value =

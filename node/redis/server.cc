@@ -297,13 +297,15 @@ void Server::OnReply(Reply reply) {
 
 void Server::Publish(absl::string_view key, KeyEvent event) {
   const ReadScope* const scope = backend_->replica().Scope();
-  if (scope != nullptr && !MayHearOf(scope->reader(), key)) return;
+  const auto may_hear = [&](const User& user) {
+    return event == KeyEvent::kFlushed || MayHearOf(user, key);
+  };
+  if (scope != nullptr && !may_hear(scope->reader())) return;
   const auto tell = [&](ClientId id, absl::string_view pattern,
                         absl::string_view channel, absl::string_view message) {
     const ClientState& client = *client_list_.Find(id);
     // It may have subscribed before there were users.
-    if (client.user == nullptr ? client.HasUsers()
-                               : !MayHearOf(*client.user, key)) {
+    if (client.user == nullptr ? client.HasUsers() : !may_hear(*client.user)) {
       return;
     }
     std::string bytes;

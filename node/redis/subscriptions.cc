@@ -21,6 +21,7 @@ absl::string_view NameOf(KeyEvent event) {
     case KeyEvent::kDeleted:
       return "del";
     case KeyEvent::kExpired:
+    case KeyEvent::kFlushed:
       break;
   }
   return "expired";
@@ -38,7 +39,8 @@ bool MayFit(absl::string_view pattern, absl::string_view prefix) {
 bool Subscriptions::Exists(Kind kind, absl::string_view name) {
   if (kind == Kind::kPattern)
     return MayFit(name, kOfKey) || MayFit(name, kOfEvent);
-  return absl::StartsWith(name, kOfKey) || absl::StartsWith(name, kOfEvent);
+  return absl::StartsWith(name, kOfKey) || absl::StartsWith(name, kOfEvent) ||
+         name == kFlushChannel;
 }
 
 void Subscriptions::Add(ClientId client, Kind kind, const std::string& name) {
@@ -113,19 +115,23 @@ std::vector<std::string> Subscriptions::Names(ClientId client,
 void Subscriptions::Publish(absl::string_view key, KeyEvent event,
                             Tell tell) const {
   if (empty()) return;
+  if (event == KeyEvent::kFlushed) return TellChannel(kFlushChannel, "", tell);
   const absl::string_view name = NameOf(event);
   PublishOn(absl::StrCat(kOfKey, key), name, tell);
   PublishOn(absl::StrCat(kOfEvent, name), key, tell);
 }
 
+void Subscriptions::TellChannel(absl::string_view channel,
+                                absl::string_view message, Tell tell) const {
+  const auto found = channels_.find(channel);
+  if (found == channels_.end()) return;
+  for (const ClientId client : found->second)
+    tell(client, "", channel, message);
+}
+
 void Subscriptions::PublishOn(absl::string_view channel,
                               absl::string_view message, Tell tell) const {
-  const auto found = channels_.find(channel);
-  if (found != channels_.end()) {
-    for (const ClientId client : found->second) {
-      tell(client, "", channel, message);
-    }
-  }
+  TellChannel(channel, message, tell);
   for (const auto& [pattern, clients] : patterns_) {
     if (!MatchesGlob(pattern, channel)) continue;
     for (const ClientId client : clients) {

@@ -4,6 +4,9 @@
 //   __keyspace@0__:KEY       the message is the event: set, del or expired
 //   __keyevent@0__:EVENT     the message is the key
 //
+// Redis tells nobody of FLUSHALL. Here the subscribers of kFlushChannel get an empty message, which
+// no pattern matches.
+//
 // Clients subscribe to channels, or to patterns of them (glob.h). There are no
 // other channels.
 //
@@ -32,8 +35,10 @@ inline constexpr size_t kChannelsMax = 100'000;
 inline constexpr size_t kChannelBytesMax = 32 * 1024 * 1024;
 inline constexpr size_t kPatternsMax = 1000;
 
-// What has become of a key.
-enum class KeyEvent : uint8_t { kSet, kDeleted, kExpired };
+inline constexpr char kFlushChannel[] = "__distdb__:flush";
+
+// What has become of a key, or with kFlushed of all keys.
+enum class KeyEvent : uint8_t { kSet, kDeleted, kExpired, kFlushed };
 
 class Subscriptions {
  public:
@@ -77,6 +82,8 @@ class Subscriptions {
     std::set<std::string> patterns;
   };
 
+  void TellChannel(absl::string_view channel, absl::string_view message,
+                   Tell tell) const;
   void PublishOn(absl::string_view channel, absl::string_view message,
                  Tell tell) const;
 

@@ -15,6 +15,7 @@ namespace {
 struct Touched {
   std::set<absl::string_view> written;
   std::set<absl::string_view> deleted;
+  bool flushes = false;
 };
 
 void Note(const OperationView& operation, Touched& touched) {
@@ -22,8 +23,10 @@ void Note(const OperationView& operation, Touched& touched) {
     case OperationKind::kGet:
     case OperationKind::kLook:
     case OperationKind::kSkipIfThere:
-    case OperationKind::kFlush:
     case OperationKind::kEtcd:
+      return;
+    case OperationKind::kFlush:
+      touched.flushes = true;
       return;
     case OperationKind::kDelete:
       touched.deleted.insert(operation.key);
@@ -88,6 +91,7 @@ void KeyEvents::Deliver(const Delivery& delivery, const Store& store,
            entry.version.seq == delivery.instance.seq;
   };
   const Touched touched = TouchedBy(*batch);
+  if (touched.flushes) tell("", KeyEvent::kFlushed);
   needs_history_ |= HasEtcd(*batch) ||
                     (batch->tick.has_value() && !batch->tick->leases.empty());
   for (const absl::string_view key : touched.written) {

@@ -49,7 +49,10 @@ class ScanTask : public Task {
 
  private:
   void GoToCursor(std::vector<PartRequest>& requests) {
-    if (const std::string* place = cursors_->Find(scan_.cursor)) {
+    const std::string* const place = cursors_->Find(scan_.cursor);
+    // Anyone can compute a key's cursor, and must not learn from it that the key exists.
+    if (place != nullptr && (backend_->replica().Scope() == nullptr ||
+                             place->starts_with(GlobPrefix(scan_.pattern)))) {
       search_.reset();
       return RequestKeys(*place, requests);
     }
