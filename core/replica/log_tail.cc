@@ -75,6 +75,13 @@ bool MayChangeUsers(const OperationView& operation) {
 
 }  // namespace
 
+uint64_t LastPosition(const Replica& replica) {
+  uint64_t last = 0;
+  VisitEngine(replica.config().mode, replica.replicator(),
+              [&](const auto& engine) { last = LastValidIndex(engine); });
+  return last;
+}
+
 std::vector<Delivery> UnappliedWrites(Mode mode, const Replicator& replicator) {
   std::vector<Delivery> writes;
   VisitEngine(mode, replicator, [&](const auto& engine) {

@@ -43,6 +43,9 @@ class UnappliedCounter {
   uint64_t changes_ = 0;
 };
 
+// The Delivery::position of the last entry in the log. 0 in a mode without one log.
+uint64_t LastPosition(const Replica& replica);
+
 // Those writes, in order. `replicator` is of that mode.
 std::vector<Delivery> UnappliedWrites(Mode mode, const Replicator& replicator);
 

@@ -1,5 +1,7 @@
 #include "node/run/audit_log.h"
 
+#include <unistd.h>
+
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -192,7 +194,10 @@ void AuditLog::Writer::Add(AuditItem item) {
 }
 
 uint64_t AuditLog::Writer::RecoverPosition() const {
-  const auto [line, was_torn] = file_.RecoverEnd(mark_);
+  auto [line, was_torn] = file_.RecoverEnd(mark_);
+  if (const std::string rotated = file_.path + ".1";
+      line.empty() && access(rotated.c_str(), F_OK) == 0)
+    line = AuditFile{rotated, UINT64_MAX}.RecoverEnd(mark_).last_line;
   const size_t at = line.rfind(mark_);
   uint64_t position = 0;
   if (at == std::string::npos ||
@@ -266,6 +271,12 @@ void AuditLog::OnSnapshot(uint64_t position) {
   if (position <= position_) return;
   position_ = position;
   NoteGap(is_transfer ? "state transfer" : "restart");
+}
+
+void AuditLog::NoteLogEnd(uint64_t position) {
+  if (position >= position_) return;
+  position_ = position;
+  NoteGap("the node has lost entries, so later lines may repeat earlier ones");
 }
 
 void AuditLog::NoteGap(absl::string_view reason) {

@@ -32,6 +32,9 @@ class AuditLog final : public WriteSink {
   AuditLog(const AuditLog&) = delete;
   AuditLog& operator=(const AuditLog&) = delete;
 
+  // At the start. If the file is ahead, the node's log was lost or rolled back, and other entries
+  // may take those positions.
+  void NoteLogEnd(uint64_t position);
   // In modes without a log, which have no positions. `reason` is a literal.
   void NoteGap(absl::string_view reason);
   // Lines then wait if they would take space from the node's data.

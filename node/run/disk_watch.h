@@ -12,6 +12,9 @@
 // The node's log tells when each of these begins and ends.
 //
 // Not thread-safe.
+//
+// On a frozen file system the event loop still answers health checks and serializable reads. It
+// blocks only to save a reconfiguration or a recording, or while the node founds or recovers.
 
 #ifndef DISTDB_NODE_RUN_DISK_WATCH_H_
 #define DISTDB_NODE_RUN_DISK_WATCH_H_

@@ -22,6 +22,7 @@
 #include "core/log/segmented_log.h"
 #include "core/modes.h"
 #include "core/replica/health.h"
+#include "core/replica/log_tail.h"
 #include "net/tls/keys.h"
 #include "node/config/member_count.h"
 #include "node/run/disk_watch.h"
@@ -151,6 +152,7 @@ absl::Status LocalReplica::Load(const Start& start) {
         absl::StrCat(opened->log->path(), ": ", replica.status().message()));
   }
   if (!settled.ok()) return settled;
+  if (audit_log_ != nullptr) audit_log_->NoteLogEnd(LastPosition(**replica));
   if (core.start == Seq(0)) RecordMemberCount(config_);
   driver_ = std::make_unique<Driver>(
       *std::move(replica), std::move(opened->log), ReadClocks, start.host);
