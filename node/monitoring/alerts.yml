@@ -110,11 +110,19 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} repaired keys that had diverged: test its memory"
-      - alert: DistdbNodeLies
+      - alert: DistdbNodeAccused
         expr: sum by (instance, node) (distdb_faults_proven_total) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} accuses node {{ $labels.node }}: run distdb status --dir"
+      - alert: DistdbNodeLies
+        # More instances say so than may be Byzantine themselves.
+        expr: >-
+          count by (job, node) (max by (job, instance, node) (distdb_peer_faulty) == 1)
+          > on (job) group_left floor((count by (job) (up{job=~"distdb(-etcd)?"}) - 1) / 3)
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} has proof that node {{ $labels.node }} is Byzantine"
+          summary: "node {{ $labels.node }} is Byzantine: replace it"
       - alert: DistdbSlowDisk
         expr: >-
           rate(distdb_log_sync_duration_seconds_sum[5m])

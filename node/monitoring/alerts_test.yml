@@ -113,10 +113,10 @@ tests:
           - exp_labels: {severity: critical, job: distdb, instance: a}
             exp_annotations: {summary: "a repaired keys that had diverged: test its memory"}
       - eval_time: 9m
-        alertname: DistdbNodeLies
+        alertname: DistdbNodeAccused
         exp_alerts:
-          - exp_labels: {severity: critical, instance: a, node: "4"}
-            exp_annotations: {summary: "a has proof that node 4 is Byzantine"}
+          - exp_labels: {severity: warning, instance: a, node: "4"}
+            exp_annotations: {summary: "a accuses node 4: run distdb status --dir"}
       - eval_time: 10m
         alertname: DistdbSlowDisk
         exp_alerts:
@@ -205,3 +205,20 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations: {summary: "a takes no writes: run `distdb members cancel`"}
+  - name: one false accuser makes nobody look guilty
+    interval: 1m
+    input_series:
+      - {series: 'up{job="distdb", instance="a"}', values: "1x3"}
+      - {series: 'up{job="distdb", instance="b"}', values: "1x3"}
+      - {series: 'up{job="distdb", instance="c"}', values: "1x3"}
+      - {series: 'up{job="distdb", instance="d"}', values: "1x3"}
+      - {series: 'distdb_peer_faulty{job="distdb", instance="a", node="2"}', values: "1x3"}
+      - {series: 'distdb_peer_faulty{job="distdb", instance="a", node="2", again="1"}', values: "1x3"}
+      - {series: 'distdb_peer_faulty{job="distdb", instance="b", node="1"}', values: "1x3"}
+      - {series: 'distdb_peer_faulty{job="distdb", instance="c", node="1"}', values: "1x3"}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: DistdbNodeLies
+        exp_alerts:
+          - exp_labels: {severity: critical, job: distdb, node: "1"}
+            exp_annotations: {summary: "node 1 is Byzantine: replace it"}
