@@ -26,6 +26,18 @@ TEST(JsonTest, EscapesWhatAStringMayNotHold) {
             R"(["\"\\\n\u0000"])");
 }
 
+TEST(JsonTest, BytesAreTextIfTheyCanBeAndElseBase64) {
+  EXPECT_EQ(JsonArray(JsonBytes{"größer"}, JsonBytes{""}, JsonBytes{"a\xff"})
+                .Finish(),
+            R"(["größer","",{"base64":"Yf8="}])");
+}
+
+TEST(JsonTest, OnlyOneWholeValueIsJson) {
+  EXPECT_TRUE(IsJson(R"([{"a":1}])"));
+  for (const absl::string_view bad : {"", "[", R"([],"b":1)", "[\"\xff\"]"})
+    EXPECT_FALSE(IsJson(bad)) << bad;
+}
+
 TEST(JsonTest, KeepsUtf8AndReplacesEachOtherByte) {
   EXPECT_EQ(JsonArray("größer … 😀").Finish(), "[\"größer … 😀\"]");
   for (const std::string bad :

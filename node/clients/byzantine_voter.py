@@ -1,5 +1,5 @@
 #!/usr/bin/env python3.15
-"""Runs up to 18 attacks by one Byzantine voter of four, while a client works through two endpoints.
+"""Runs up to 19 attacks by one Byzantine voter of four, while a client works through two endpoints.
 
 The Byzantine voter is //node/testing:lying_node, with a real voter's key. It is made the leader
 before each attack on the protocol. For the attacks on links, a mock with that key takes its place.
@@ -90,6 +90,7 @@ class Drill:
         self.app('SET', 'owner', 'alice')
         self.client = Client(cluster)
         self.client.start()
+        self.verdict: list[str] = []
         self.history = EndpointHistory(cluster)
         self.links = LinkAttacks(cluster, byzantine, lambda: self.client.work(5))
 
@@ -98,7 +99,7 @@ class Drill:
         cluster = self.cluster
         # It may still be catching up after its last attack.
         wait_for(f'{self.name} to become the leader', lambda: cluster.run(
-            'lead', str(self.byzantine), f'--dir={cluster.folder}').returncode == 0)
+            'lead', str(self.byzantine), '--yes', f'--dir={cluster.folder}').returncode == 0)
         self.client.work(2)
         (cluster.folder / 'trick').write_text(trick)
         try:
@@ -243,6 +244,13 @@ class Drill:
         return expect(f'{self.name} equivocated' in self.cluster.operate('verify', proofs()[0]),
                       'replaced as leader; proof of equivocation saved')
 
+    def deny(self) -> str:
+        done = self.cluster.run('status', f'--dir={self.cluster.folder}')
+        self.verdict = [line for line in done.stdout.splitlines()
+                        if line.startswith(('healthy:', 'proven_faulty:', 'accusation_'))]
+        return expect(done.returncode == 1 and f'proven_faulty: {self.name}' in self.verdict,
+                      f'`distdb status` names {self.name}')
+
     def as_mock(self, attack: Callable[[], str]) -> str:
         if self.byzantine in self.cluster.processes:
             self.cluster.kill(self.byzantine)
@@ -269,6 +277,7 @@ class Drill:
             'cut links by oversized relays': lambda: self.as_mock(self.links.oversize_relay),
             'claim that keys are in use': lambda: self.as_mock(self.links.claim_keys_in_use),
             'smuggle in a false membership': lambda: self.as_mock(self.links.disguise_record),
+            'escape detection': self.deny,
             'stay linked after replacement': lambda: self.as_mock(self.links.outstay_replacement),
         }
         if self.byzantine != 1:  # A lagging node asks the voter with the lowest number first.
@@ -290,6 +299,7 @@ class Drill:
         mistake = self.history.check()
         print(mistake or f'The history of {len(self.history.done):,} concurrent requests is '
               'linearizable, and the watches at both endpoints agree with it.', flush=True)
+        print(f'Before {self.name} was replaced, `distdb status` said:', *self.verdict, sep='\n  ')
         return breaches + bool(mistake)
 
 

@@ -136,7 +136,7 @@ class EndpointsTest(unittest.TestCase):
                 jobs(*words)
         with self.assertRaisesRegex(RedisError, 'OOM.*quota'):
             jobs('SETRANGE', 'jobs:1', 2000, 'y')
-        self.assertEqual((jobs('GET', 'name'), jobs('GET', 'jobs:1')), ('alice', 'x'))
+        self.assertEqual((cluster.redis(5)('GET', 'name'), jobs('GET', 'jobs:1')), ('alice', 'x'))
         with self.assertRaisesRegex(OSError, '401'):
             cluster.etcd(6, token, 'kv/range', key=encoded('name'))
 
@@ -160,7 +160,7 @@ class EndpointsTest(unittest.TestCase):
         sixth = cluster.flags(6)[0]
         self.assertEqual(cluster.operate('get', 'k', sixth), 'v\n')
         self.assertIn('\nnode: 6\n', cluster.operate('status', sixth))
-        self.assertIn('\nnode: 1\n', cluster.operate('status'))
+        self.assertRegex(cluster.operate('status'), '\nnode: [1-4]\n')
 
         config = cluster.folder / 'node-6.textproto'
         config.write_text(config.read_text().replace('application: "app"', 'application: "jobs"'))

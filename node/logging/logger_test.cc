@@ -87,6 +87,17 @@ TEST(LoggerTest, AnEventThatComesTooOftenIsCounted) {
               EndsWith("again (and 7 more like this suppressed)\n"));
 }
 
+TEST(LoggerTest, APeerCausesFewLinesAndSuppressesNoneAboutAnother) {
+  Logger logger(NodeId(0), LogLevel::kInfo, LogFormat::kText, &Now);
+  const std::string told = Told([&] {
+    for (now = Time(0); now < Time(kPeerLineInterval); now = now + kSecond / 9)
+      logger.Log(LogLevel::kInfo, "clock", "node 3", {{"peer", 3u}});
+    logger.Log(LogLevel::kInfo, "clock", "node 4", {{"peer", 4u}});
+  });
+  EXPECT_EQ(std::count(told.begin(), told.end(), '\n'), kPeerLinesAtOnce + 1);
+  EXPECT_THAT(told, EndsWith("node 4\n"));
+}
+
 // Logs far more than `writer` takes, and then reads until a later line arrives.
 void ExpectNoWaitFor(int reader, int writer) {
   const int before = dup(STDERR_FILENO);

@@ -13,6 +13,7 @@
 #include "core/client/command.h"
 #include "core/client/transaction.h"
 #include "core/effects.h"
+#include "core/etcd/apply.h"
 #include "core/protocol/fault.h"
 #include "core/protocol/message.h"
 #include "core/store/batch.h"
@@ -73,11 +74,23 @@ TEST(NarratorTest, TellsWhatTransactionsBeginWith) {
       "Delivering 1:5: clock tick");
 }
 
-TEST(NarratorTest, NamesTheLiarAndTheProof) {
+TEST(NarratorTest, NamesTheKeysOfEtcdWrites) {
+  BatchBuilder builder;
+  for (const etcd::Request& request :
+       {etcd::Request(etcd::Put{"k", "value"}),
+        etcd::Request(etcd::DeleteRange{{"a/", "a0"}})}) {
+    builder.Add(Transaction{
+        {}, {{.kind = OperationKind::kEtcd, .value = etcd::Encode(request)}}});
+  }
+  const Payload payload(builder.Build(Timestamp(1)));
+  EXPECT_EQ(DescribeDelivery({kInstance, {}, payload, /*position=*/7}),
+            "Delivering 1:5: put k, delete a/ to a0");
+}
+
+TEST(NarratorTest, SaysWhatTheFaultyNodeDid) {
   EXPECT_EQ(DescribeFault(
                 {NodeId(3), FaultKind::kConflictingEcho, kInstance, {}, {}}),
-            "node 4 is proven faulty: conflicting ECHO in 1:5 "
-            "digest=0000000000000000,0000000000000000");
+            "node 4 is proven faulty: it voted for two conflicting writes");
 }
 
 TEST(NarratorTest, ALiarDoesNotFillTheLog) {

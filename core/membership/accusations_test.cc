@@ -1,0 +1,89 @@
+#include "core/membership/accusations.h"
+
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/node_set.h"
+
+namespace distdb::membership {
+namespace {
+
+// Seven voters, of which two may be Byzantine, and two endpoints.
+class AccusationsTest : public ::testing::Test {
+ protected:
+  static constexpr NodeId kAccused{0};
+
+  AccusationsTest() {
+    for (const NodeId node : NodeSet::FirstN(9))
+      roster_[node].machine.key = absl::StrCat("key", node.value());
+  }
+
+  bool Accuse(NodeId accuser, const std::string& key = "key0") {
+    KeysByNode voters;
+    for (const NodeId node : NodeSet::FirstN(7))
+      voters[node] = roster_[node].machine.key;
+    return accusations_.Add(accuser, {key, FaultKind::kForgedWrite}, roster_,
+                            WeakQuorum(voters, 2));
+  }
+  bool HasVerdict() {
+    return accusations_.Charges(roster_)[kAccused].has_verdict;
+  }
+
+  Roster roster_;
+  Accusations accusations_;
+};
+
+TEST_F(AccusationsTest, AVerdictTakesMoreVotersThanMayLie) {
+  for (uint32_t bits = 0; bits < 1u << 9; ++bits) {
+    accusations_ = {};
+    const NodeSet accusers(bits);
+    for (const NodeId accuser : accusers) {
+      EXPECT_TRUE(Accuse(accuser));
+      EXPECT_FALSE(Accuse(accuser));
+    }
+    EXPECT_EQ(HasVerdict(), (accusers & NodeSet::FirstN(7)).size() > 2) << bits;
+  }
+}
+
+TEST_F(AccusationsTest, AReplacedAccuserDoesNotCountBesideItsSuccessor) {
+  for (const std::string key : {"second", "third", "fourth"}) {
+    Accuse(NodeId(1));
+    roster_[NodeId(1)].machine.key = key;
+  }
+  Accuse(NodeId(2));
+  EXPECT_FALSE(HasVerdict());
+}
+
+TEST_F(AccusationsTest, AVerdictOutlastsARestartAndItsAccusersButNotItsKey) {
+  for (const uint32_t accuser : {1, 2, 3}) Accuse(NodeId(accuser));
+  accusations_ = Accusations::FromText(accusations_.ToText()).value();
+  EXPECT_EQ(accusations_.MadeBy(NodeId(2), roster_),
+            std::vector({Accusation{"key0", FaultKind::kForgedWrite}}));
+  for (const uint32_t accuser : {1, 2, 3})
+    roster_[NodeId(accuser)].machine.key += "'";
+  EXPECT_TRUE(HasVerdict());
+  roster_[kAccused].machine.key = "new";
+  EXPECT_TRUE(accusations_.Charges(roster_).empty());
+}
+
+TEST_F(AccusationsTest, KeysOfNoMemberTakeNoSpace) {
+  EXPECT_FALSE(Accuse(NodeId(1), "made up\nverdict key2"));
+  EXPECT_FALSE(Accuse(NodeId(1), ""));
+  EXPECT_FALSE(Accuse(NodeId(12)));
+  EXPECT_EQ(accusations_.ToText(), Accusations().ToText());
+}
+
+TEST_F(AccusationsTest, OtherTextIsRefused) {
+  EXPECT_FALSE(Accusations::FromText("").has_value());
+  EXPECT_FALSE(
+      Accusations::FromText(Accusations().ToText() + "accusation key0\n")
+          .has_value());
+}
+
+}  // namespace
+}  // namespace distdb::membership
