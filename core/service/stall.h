@@ -1,5 +1,7 @@
 // When a client counts as stalled. It then loses the memory, descriptor or slot that it holds, but
 // only if another client lacks one.
+//
+// TCP reports no read of less than about 160 kB, or a sixteenth of the client's receive buffer.
 
 #ifndef DISTDB_CORE_SERVICE_STALL_H_
 #define DISTDB_CORE_SERVICE_STALL_H_

@@ -11,6 +11,9 @@
 // was away it may have heard of only when it was decided.
 //
 // Bounds: the last kMax, in a ring. Others are forgotten.
+//
+// In bracha a batch is proposed while it waits for the local fsync, echoed until enough other nodes
+// have it, and decided until its delivery is on disk. With a leader it is proposed, then committed.
 
 #ifndef DISTDB_NODE_STATUS_RECENT_INSTANCES_H_
 #define DISTDB_NODE_STATUS_RECENT_INSTANCES_H_

@@ -2,6 +2,8 @@
 //
 // It uses RWF_NOWAIT. Where the file system refuses that flag, as overlayfs does, it asks mincore
 // first. It never touches the mapping for that, so a bad sector raises no signal.
+//
+// On ZFS nothing shows what is cached, so every read of a stored value goes to another thread.
 
 #ifndef DISTDB_NODE_WAL_CACHED_READER_H_
 #define DISTDB_NODE_WAL_CACHED_READER_H_
