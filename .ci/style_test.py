@@ -224,7 +224,7 @@ class Tree(unittest.TestCase):
             (root / 'core/a.cc').write_text('#include <thread>\n')
             found = style.violations(style.tree(root))
             self.assertEqual([line.split(' [')[-1] for line in found],
-                             ['core_is_pure]', 'in_a_target]'])
+                             ['core_is_pure]', 'core_is_in_folders]', 'in_a_target]'])
 
 
 if __name__ == '__main__':

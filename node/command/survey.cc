@@ -297,7 +297,7 @@ std::string Survey::Status() const {
     const std::map<NodeId, FaultKind> accusers = AccusersOf(*this, member);
     if (!accusers.empty()) {
       add("accusation", member,
-          absl::StrCat(proven.Contains(member)   ? "with a proof, "
+          absl::StrCat(proven.Contains(member) ? "proven to have equivocated; "
                        : faulty.Contains(member) ? ""
                                                  : kUnconfirmed,
                        DescribeAccusers(accusers)));

@@ -70,7 +70,8 @@ TEST_F(SurveyTest, OneAccuserSufficesWithAProof) {
   Accuse(NodeId(2), NodeId(0));
   survey_.proven = NodeSet::Of(NodeId(0));
   EXPECT_FALSE(survey_.IsHealthy());
-  EXPECT_THAT(survey_.Status(), ::testing::HasSubstr("with a proof"));
+  EXPECT_THAT(survey_.Status(),
+              ::testing::HasSubstr("proven to have equivocated"));
 }
 
 TEST_F(SurveyTest, OneVoterCannotVouchForTheCluster) {

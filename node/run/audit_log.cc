@@ -64,13 +64,16 @@ std::string FieldsOf(JsonObject&& json) {
   return text.substr(1, text.size() - 2);
 }
 
-JsonObject&& WithWrite(JsonObject&& json, const TracedWrite& write) {
-  if (write.revision != 0) json.Add("revision", write.revision);
-  json.Add("operation", write.operation);
+// Begins a line. It is most of the cost, so only text from users goes through a JsonWriter.
+void AppendWrite(const TracedWrite& write, std::string& lines) {
+  lines += '{';
+  if (write.revision != 0)
+    absl::StrAppend(&lines, R"("revision":)", write.revision, ",");
+  absl::StrAppend(&lines, R"("operation":")", write.operation, "\"");
   if (!write.keys.empty()) {
     JsonArray keys;
     for (const std::string& key : write.keys) keys.Add(JsonBytes{key});
-    json.Add("keys", std::move(keys));
+    absl::StrAppend(&lines, R"(,"keys":)", keys.Finish());
   }
   if (!write.ranges.empty()) {
     JsonArray ranges;
@@ -79,11 +82,14 @@ JsonObject&& WithWrite(JsonObject&& json, const TracedWrite& write) {
       if (!range.end.empty()) each.Add("end", JsonBytes{range.end});
       ranges.Add(std::move(each));
     }
-    json.Add("ranges", std::move(ranges));
+    absl::StrAppend(&lines, R"(,"ranges":)", ranges.Finish());
   }
-  if (write.lease != 0) json.Add("lease", absl::StrCat(absl::Hex(write.lease)));
-  if (!write.user.empty()) json.Add("user", JsonBytes{write.user});
-  return std::move(json);
+  if (write.lease != 0)
+    absl::StrAppend(&lines, R"(,"lease":")", absl::Hex(write.lease), "\"");
+  if (!write.user.empty()) {
+    absl::StrAppend(&lines, ",",
+                    FieldsOf(JsonObject("user", JsonBytes{write.user})));
+  }
 }
 
 // Each line ends with `mark` and the entry's position.
@@ -107,8 +113,7 @@ void AppendLines(const AuditItem& item, absl::string_view mark,
   if (!entry.grant.empty()) writer.Add("grant", entry.grant);
   const std::string origin = "," + FieldsOf(std::move(writer));
   for (const TracedWrite& write : entry.writes) {
-    lines += WithWrite(JsonObject(), write).Finish();
-    lines.pop_back();  // The fields of the entry follow.
+    AppendWrite(write, lines);
     absl::StrAppend(&lines, write.is_expiry ? absl::string_view() : origin,
                     time, end);
   }

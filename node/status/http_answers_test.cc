@@ -234,6 +234,8 @@ TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
   view.bottleneck = "cpu";
   view.etcd_requests = {{"range", 2}};
   view.faults = {{NodeId(3), FaultKind::kForgedSend, 2}};
+  view.charges[NodeId(3)].has_verdict = true;
+  view.proofs.Insert(NodeId(3));
   view.mode = Mode::kOrdered;
   view.grants = {{"NAME", Grant()}};
   view.grants_used["NAME"] = 0;
@@ -244,6 +246,11 @@ TEST(HttpAnswersTest, EachFieldOfTheStatusIsExplained) {
   }
   EXPECT_EQ(explained.erase("faults_node_N_KIND"), 1u);
   explained.insert("faults_node_4_forged_send");
+  EXPECT_EQ(explained.erase("accusation_node_N"), 1u);
+  explained.insert("accusation_node_4");
+  // `distdb status --dir` adds these.
+  for (const char* name : {"remedy_node_N", "claim_of_node_N", "no_answer"})
+    EXPECT_EQ(explained.erase(name), 1u);
   EXPECT_THAT(NamesIn(StatusJson(view)), ContainerEq(explained));
   EXPECT_THAT(Get("/metrics", view).body,
               Not(ContainsRegex("# HELP [a-z_]+ \n")));

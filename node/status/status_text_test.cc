@@ -142,9 +142,10 @@ TEST(StatusTextTest, AProvenLiarHasFailedOnce) {
                  {NodeId(3), FaultKind::kForgedSend, 1}};
   EXPECT_THAT(StatusText(view),
               StartsWith("7 of 7 nodes up; 1 node proven Byzantine; 1 more may "
-                         "fail (f = 2)\n"));
+                         "fail (f = 2); node 4 is Byzantine: run `distdb "
+                         "members replace 4`\n"));
   view.members[3].up = false;
-  EXPECT_THAT(StatusText(view), HasSubstr("; 1 more may fail (f = 2)\n"));
+  EXPECT_THAT(StatusText(view), HasSubstr("; 1 more may fail (f = 2); "));
 }
 
 TEST(StatusTextTest, ANodeThatIsInNoListDoesNotSpeakForTheCluster) {
