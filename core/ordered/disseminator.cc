@@ -21,7 +21,8 @@ constexpr size_t kSliceBytesMin = 2048;
 constexpr size_t kEchoedBytesMax = 256;
 // Congestion grows so many times as fast as it drains. Relaying empties the links, and must not end
 // for that while they could not carry a copy for each member.
-constexpr Duration kGrowth = 8;
+constexpr Duration kGrowth = 2;
+constexpr Duration kGrowthWhileRelaying = 8;
 // In election timeouts. The credit forgives the few slices that are late by chance.
 constexpr Duration kCongestionMax = 2;
 constexpr Duration kPauseCredit = 4;
@@ -151,7 +152,11 @@ Duration Disseminator::Congestion() const {
   const Duration time = std::min(node_.now - measured_at_, most);
   const bool grows =
       (backed_up_ & node_.OtherVoters()).size() > node_.quorums().faults;
-  return std::clamp<Duration>(congestion_ + (grows ? kGrowth * time : -time), 0,
+  const Duration growth =
+      congestion_ >= LeastAllowance(node_.config.raft.election_timeout)
+          ? kGrowthWhileRelaying
+          : kGrowth;
+  return std::clamp<Duration>(congestion_ + (grows ? growth * time : -time), 0,
                               most);
 }
 

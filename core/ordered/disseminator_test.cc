@@ -121,6 +121,16 @@ TEST_F(DisseminatorTest, RelayingGoesOnWhileItFillsAPartOfTheLinks) {
   }
 }
 
+TEST_F(DisseminatorTest, LinksThatAreMostlyIdleStartNoRelaying) {
+  for (const int busy_ms : {5, 10, 15}) {
+    for (int period = 0; period < 100; ++period) {
+      BackUp({0, 2}, true, busy_ms * kMillisecond);
+      BackUp({0, 2}, false, 3 * busy_ms * kMillisecond);
+    }
+    EXPECT_EQ(Write(kLeader), 3u) << busy_ms;
+  }
+}
+
 TEST_F(DisseminatorTest, SlicesThatDoNotMatchTheHeaderAreReplaced) {
   BackUp({0, 2});
   cluster_.EditSent([](InFlight& sent) {

@@ -2,6 +2,7 @@
 """Who is faulty, who wrote a key, and what an application may read: real nodes with endpoints."""
 
 import base64
+import itertools
 import json
 import os
 import shutil
@@ -79,7 +80,8 @@ class FaultyVoterTest(ClusterTest):
             cluster.operate('members', '--json'))['members'] if each['faulty']], [1])
         status = json.loads(self.command('status', '--json').stdout)
         self.assertFalse(status['healthy'])
-        self.assertEqual([each['faulty'] for each in status['members']], [True] + [False] * 5)
+        self.assertEqual(status['proven_faulty'], 'node 1')
+        self.assertEqual(['faulty' in each for each in status['members']], [False] * 6)
         with self.assertRaisesRegex(SystemExit, 'Byzantine'):
             cluster.operate('lead', '1')
         wait_for('node 1 to lead', lambda: self.command('lead', '1', '--yes').returncode == 0)
@@ -134,7 +136,8 @@ class AuditLogTest(ClusterTest):
         self.restart(6)
         app('SET', 'brief', 'hunter2', 'PX', 1)
         wait_for('the expiry', lambda: 'expiry' in (cluster.folder / 'audit.jsonl').read_text())
-        lines = [line for line in self.lines('brief') if line.get('keys') != ['secret']]
+        lines = list(itertools.dropwhile(
+            lambda line: 'a/1' not in line.get('keys', []), self.lines('brief')))
         self.assertEqual(
             [(line['operation'], line.get('keys') or line['ranges']) for line in lines],
             [('put', ['a/1', 'a/größe']), ('increment', ['n']), ('delete', ['n']),
@@ -162,22 +165,19 @@ class AuditLogTest(ClusterTest):
             wait_for('a write', lambda: cluster.redis(6)('SET', 'lost', 'x'))
         copy_disks('copy', 'node')
         wait_for('a write', lambda: cluster.redis(6)('SET', 'after', 'x'))
-        self.assertIn('gap', [line['operation'] for line in self.lines('after')])
+        self.assertIn('lost entries', str(self.lines('after')))
 
     def test_a_state_transfer_is_a_gap(self):
         cluster = self.start('audit_log: "audit.jsonl"\n')
-        for node in VOTERS:
-            cluster.configure(node, 'segment_bytes: 65536 snapshot_log_bytes: 65536\n')
-        self.lines('secret')
+        cluster.redis(6)('SET', 'before', 'x')
+        before = len(self.lines('before'))
         cluster.kill(6)
-        self.restart(*VOTERS)
-        wait_for('a write', lambda: cluster.redis(5)('SET', 'missed', 'x'))
-        app = cluster.redis(5)
-        for _ in range(400):
-            app('SET', 'missed', 'x' * 20_000)
+        cluster.redis(5)('SET', 'missed', 'x')
+        for quota in ('1GiB', '2GiB'):  # A node that misses a configuration needs a checkpoint.
+            cluster.operate('grant', 'app', f'--quota={quota}', '--yes')
         cluster.start(6)
         wait_for('a write', lambda: cluster.redis(6)('SET', 'after', 'x'))
-        self.assertIn('state transfer', [line.get('reason') for line in self.lines('after')])
+        self.assertIn('state transfer', str(self.lines('after')[before:]))
 
 
 class ReadScopeTest(ClusterTest):

@@ -14,11 +14,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "google/protobuf/struct.pb.h"
-#include "google/protobuf/util/json_util.h"
 #include "net/codec/json.h"
 #include "node/command/command_line.h"
 #include "node/command/database_client.h"
@@ -53,23 +52,6 @@ absl::StatusOr<std::string> MembersAsJson(DatabaseClient& client) {
   return absl::DataLossError("the node's status is malformed");
 }
 
-// One node's array of members, with the survey's verdicts in place of its own.
-std::string WithVerdicts(const std::string& members, NodeSet faulty) {
-  google::protobuf::ListValue list;
-  if (!google::protobuf::util::JsonStringToMessage(members, &list).ok())
-    return "[]";
-  for (google::protobuf::Value& member : *list.mutable_values()) {
-    auto& fields = *member.mutable_struct_value()->mutable_fields();
-    const double id = fields["node"].number_value();
-    fields["faulty"].set_bool_value(
-        id >= 1 && id <= kNodesMax &&
-        faulty.Contains(NodeId(static_cast<uint32_t>(id) - 1)));
-  }
-  std::string json;
-  return google::protobuf::util::MessageToJsonString(list, &json).ok() ? json
-                                                                       : "[]";
-}
-
 // InvalidArgument for bad usage.
 absl::StatusOr<std::string> AskForStatus(bool as_json) {
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
@@ -87,8 +69,11 @@ absl::StatusOr<std::string> AskForStatus(bool as_json) {
       DatabaseClient::Connect(survey->answers.at(survey->Speaker()).access);
   const absl::StatusOr<std::string> members =
       speaker.ok() ? MembersAsJson(*speaker) : speaker.status();
+  // Verdicts are in `proven_faulty`, where they do not rest on one node's word.
   return StatusJson(survey->Status(),
-                    WithVerdicts(members.value_or("[]"), survey->Faulty()));
+                    absl::StrReplaceAll(members.value_or("[]"),
+                                        {{R"(,"faulty":true)", ""},
+                                         {R"(,"faulty":false)", ""}}));
 }
 
 // What a terminal of so many rows shows without moving the first line away. 0 or less:

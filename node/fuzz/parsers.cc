@@ -297,6 +297,7 @@ class Answering : public RespServer {
   }
 
   void SetUsers(Users /*users*/) override {}
+  void DropCheckedRequests() override {}
   void SetTls(ClientTls /*tls*/) override {}
   void OnReply(Reply reply) override {
     pipeline_.HandleReply(std::move(reply), requests_);

@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 FILES = re.compile(r"core/((apply|bracha|membership|ordered|raft|service|store|transfer)/\w+"
-                   r"|members)(?<!_test)\.cc")
+                   r"|protocol/members)(?<!_test)\.cc")
 NOT_CODE = re.compile(r'''//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|(?<!\w)'(?:\\.|[^'\\])\'''')
 REFUSAL = re.compile(
     r"""(continue | break | return | return\s+(false | nullptr | std::nullopt | \{\} | 0 | status
