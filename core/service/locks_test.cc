@@ -45,6 +45,24 @@ TEST_F(LocksTest, PassesInTheOrderOfArrival) {
   EXPECT_THAT(Owners(third), ElementsAre("l/a"));
 }
 
+TEST_F(LocksTest, NoStreamHearsOfAWriteAfterTheNodeHasLostItsGrant) {
+  Ask(Acquire{"l", 10});
+  const StreamId waiter = Ask(Acquire{"l", 11});
+  const StreamId observer = Ask(FindOwner{.name = "l", .observes = true});
+  const StreamId watch = Ask(CreateWatch{{"l", "m"}});
+  responses_.clear();
+  serves_data_ = false;
+  Do(etcd::DeleteRange{{"l/a", ""}});
+  service_.OnDelivered({.position = position_});
+  Pass();
+  for (const StreamId stream : {waiter, observer}) {
+    EXPECT_THAT(responses_[stream], IsEmpty());
+    EXPECT_TRUE(absl::IsPermissionDenied(errors_[stream]));
+  }
+  ASSERT_EQ(responses_[watch].size(), 1u);
+  EXPECT_TRUE(std::get<WatchUpdate>(responses_[watch][0].is).canceled);
+}
+
 TEST_F(LocksTest, AWaiterThatGivesUpOrExpiresNeverOwnsIt) {
   Ask(Acquire{"l", 10});
   service_.End(Ask(Acquire{"l", 11}));

@@ -288,7 +288,18 @@ Steps::CommandIds Service::End(StreamId stream) {
 
 void Service::OnReply(Reply reply) { steps_.HandleReply(reply); }
 
+void Service::EndStreamsWithoutGrant() {
+  if (host_.status().ServesData()) return;
+  watches_.CancelAll(std::string(HoldsNoGrant().message()));
+  while (!waiting_.empty()) {
+    const StreamId stream = waiting_.begin()->first;
+    host_.Fail(stream, HoldsNoGrant());
+    End(stream);
+  }
+}
+
 void Service::OnDelivered(const Delivery& delivery) {
+  EndStreamsWithoutGrant();
   if (host_.status().IsRestoring()) {
     for (const StreamId stream : watches_.Streams())
       host_.Fail(stream, RestoreInProgress());
@@ -336,6 +347,7 @@ Time Service::NextDeadline() const {
 }
 
 void Service::Tick() {
+  EndStreamsWithoutGrant();
   gate().Poll();
   gate().TryRead(kOnceLoaded, [this](const StoreView& view) {
     steps_.Tick();
@@ -349,8 +361,6 @@ void Service::Tick() {
 void Service::CheckHealth() {
   const Time now = host_.Now();
   check_at_ = now + Health::kInterval;
-  if (!host_.status().ServesData())
-    watches_.CancelAll(std::string(HoldsNoGrant().message()));
   health_.Check(!requiring_leader_.empty() || !steps_.IsIdle() ||
                 now < probes_until_);
   if (!health_.HasLostLeader()) return;

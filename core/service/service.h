@@ -132,6 +132,8 @@ class Service {
   bool IsPlain(const Request& request) const;
   Duration TimeoutOf(const Caller& caller, const Request& request) const;
   void CheckHealth();
+  // Precedes all that publishes changes, since the node goes on applying writes.
+  void EndStreamsWithoutGrant();
 
   const Options options_;
   Host& host_;

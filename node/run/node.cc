@@ -675,7 +675,8 @@ void Node::OnApplied() {
 }
 
 void Node::PublishKeyEvent(absl::string_view key, KeyEvent event) {
-  if (clients_ != nullptr && !backend_.replica().IsRestoring())
+  if (clients_ != nullptr && backend_.replica().ServesData() &&
+      !backend_.replica().IsRestoring())
     clients_->Publish(key, event);
 }
 
