@@ -14,7 +14,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
@@ -25,7 +24,6 @@
 #include "node/command/sign_in.h"
 #include "node/command/status_form.h"
 #include "node/command/survey.h"
-#include "node/status/http_answers.h"
 
 ABSL_DECLARE_FLAG(std::vector<std::string>, addr);
 ABSL_DECLARE_FLAG(std::string, dir);
@@ -52,28 +50,35 @@ absl::StatusOr<std::string> MembersAsJson(DatabaseClient& client) {
   return absl::DataLossError("the node's status is malformed");
 }
 
+struct StatusReport {
+  std::string text;
+  bool is_healthy = false;
+};
+
 // InvalidArgument for bad usage.
-absl::StatusOr<std::string> AskForStatus(bool as_json) {
+absl::StatusOr<StatusReport> AskForStatus(bool as_json) {
   const std::string dir = ResolvePath(absl::GetFlag(FLAGS_dir));
   if (dir.empty() || !absl::GetFlag(FLAGS_addr).empty()) {
     absl::StatusOr<DatabaseClient> client = ConnectAsAsked(dir);
     if (!client.ok()) return client.status();
-    return as_json ? client->StatusJson() : client->Status();
+    const absl::StatusOr<std::string> text =
+        as_json ? client->StatusJson() : client->Status();
+    if (!text.ok()) return text.status();
+    return StatusReport{
+        *text, !absl::StrContains(
+                   *text, as_json ? "\"healthy\":false" : "\nhealthy: no\n")};
   }
   if (absl::Status usage = AccessAsAsked(dir).status(); !usage.ok())
     return usage;
   const absl::StatusOr<Survey> survey = Survey::Take(dir);
   if (!survey.ok()) return survey.status();
-  if (!as_json) return survey->Status();
+  if (!as_json) return StatusReport{survey->Status(), survey->IsHealthy()};
   absl::StatusOr<DatabaseClient> speaker =
       DatabaseClient::Connect(survey->answers.at(survey->Speaker()).access);
   const absl::StatusOr<std::string> members =
       speaker.ok() ? MembersAsJson(*speaker) : speaker.status();
-  // Verdicts are in `proven_faulty`, where they do not rest on one node's word.
-  return StatusJson(survey->Status(),
-                    absl::StrReplaceAll(members.value_or("[]"),
-                                        {{R"(,"faulty":true)", ""},
-                                         {R"(,"faulty":false)", ""}}));
+  return StatusReport{survey->StatusAsJson(members.value_or("[]")),
+                      survey->IsHealthy()};
 }
 
 // What a terminal of so many rows shows without moving the first line away. 0 or less:
@@ -105,13 +110,10 @@ std::string InForm(std::string status) {
 
 int PrintStatus() {
   const bool as_json = absl::GetFlag(FLAGS_json);
-  const absl::StatusOr<std::string> status = AskForStatus(as_json);
+  const absl::StatusOr<StatusReport> status = AskForStatus(as_json);
   if (!status.ok()) return FailToConnect(status.status());
-  std::fputs((as_json ? *status : InForm(*status)).c_str(), stdout);
-  return absl::StrContains(*status,
-                           as_json ? "\"healthy\":false" : "\nhealthy: no\n")
-             ? kExitFailed
-             : kExitDone;
+  std::fputs((as_json ? status->text : InForm(status->text)).c_str(), stdout);
+  return status->is_healthy ? kExitDone : kExitFailed;
 }
 
 }  // namespace

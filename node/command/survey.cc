@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <ranges>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "absl/flags/declare.h"
 #include "absl/flags/flag.h"
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -20,6 +22,8 @@
 #include "core/base/fields.h"
 #include "core/modes.h"
 #include "core/protocol/fault.h"
+#include "google/protobuf/struct.pb.h"
+#include "google/protobuf/util/json_util.h"
 #include "net/socket.h"
 #include "node/command/look.h"
 #include "node/command/sign_in.h"
@@ -29,6 +33,7 @@
 #include "node/members/cluster_directory.h"
 #include "node/members/encoding.h"
 #include "node/run/proof_file.h"
+#include "node/status/http_answers.h"
 #include "node/status/status_fields.h"
 #include "node/status/status_text.h"
 
@@ -138,21 +143,40 @@ int VotersThatAnswer(const Survey& survey) {
       .size();
 }
 
-int VotersThatAgree(const Survey& survey, absl::string_view status) {
+// Correct nodes differ mostly in their numbers.
+std::string WordingOf(absl::string_view status) {
+  std::string words(status);
+  std::erase_if(words, absl::ascii_isdigit);
+  return words;
+}
+
+// In that part of the status.
+int VotersThatAgree(const Survey& survey, absl::string_view status,
+                    auto part_of) {
+  const auto part = part_of(status);
   return survey.voters
       .Where([&](NodeId voter) {
         return survey.answers.contains(voter) &&
-               HeadlineOf(survey.answers.at(voter).status) ==
-                   HeadlineOf(status);
+               part_of(survey.answers.at(voter).status) == part;
       })
       .size();
+}
+
+// Whether the survey repeats that field of one node, and does not work it out itself.
+bool IsRepeated(absl::string_view name) {
+  return absl::StartsWith(name, kGrantPrefix) ||
+         (name != "healthy" && name != "proven_faulty" && name != "proofs" &&
+          std::ranges::any_of(StatusFields(), [name](const StatusField& field) {
+            return field.name == name && field.value != nullptr;
+          }));
 }
 
 // Its headline, if a correct voter shares that. Else it is marked as a claim.
 std::string Headline(const Survey& survey, NodeId speaker) {
   const std::string& status = survey.answers.at(speaker).status;
   const bool is_confirmed =
-      survey.liars == 0 || VotersThatAgree(survey, status) > survey.liars;
+      survey.liars == 0 ||
+      VotersThatAgree(survey, status, HeadlineOf) > survey.liars;
   return absl::StrCat(
       is_confirmed
           ? ""
@@ -260,8 +284,9 @@ NodeId Survey::Speaker() const {
   const bool is_healthy = IsHealthy();
   const auto rank = [&](const auto& each) {
     const auto& [node, answer] = each;
-    const int agree = VotersThatAgree(*this, answer.status);
+    const int agree = VotersThatAgree(*this, answer.status, HeadlineOf);
     return std::tuple(!faulty.Contains(node), agree > liars,
+                      VotersThatAgree(*this, answer.status, WordingOf) > liars,
                       FaultyInStatus(answer.status) == faulty,
                       voters.Contains(node),
                       SaysHealthy(answer.status) == is_healthy, agree);
@@ -276,13 +301,33 @@ std::string Survey::Remedy(NodeId faulty) const {
                       is_local ? "" : " --host=NEW_MACHINE", " --yes");
 }
 
+std::string Survey::StatusAsJson(const std::string& members) const {
+  google::protobuf::ListValue list;
+  if (!google::protobuf::util::JsonStringToMessage(members, &list).ok())
+    list.Clear();
+  const NodeSet faulty = Faulty();
+  for (google::protobuf::Value& member : *list.mutable_values()) {
+    auto& fields = *member.mutable_struct_value()->mutable_fields();
+    const double number = fields["node"].number_value();
+    fields["faulty"].set_bool_value(!faulty
+                                         .Where([number](NodeId node) {
+                                           return node.value() + 1 == number;
+                                         })
+                                         .empty());
+  }
+  std::string json;
+  if (!google::protobuf::util::MessageToJsonString(list, &json).ok())
+    json = "[]";
+  return StatusJson(Status(), json);
+}
+
 std::string Survey::Status() const {
   const NodeSet faulty = Faulty();
   const NodeId speaker = Speaker();
   const std::string& base = answers.at(speaker).status;
   std::string text = Headline(*this, speaker);
   for (const auto& [node, answer] : answers) {
-    if (node != speaker && AdmitsDamage(answer.status))
+    if (answers.size() > 1 && AdmitsDamage(answer.status))
       absl::StrAppend(&text, "; node ", node.value() + 1,
                       " reports damage to its data");
   }
@@ -295,7 +340,7 @@ std::string Survey::Status() const {
     absl::StrAppend(&text, "proven_faulty: ", NamedNumbers(faulty), "\n");
   for (const NodeId member : asked) {
     const std::map<NodeId, FaultKind> accusers = AccusersOf(*this, member);
-    if (!accusers.empty()) {
+    if (!accusers.empty() || faulty.Contains(member)) {
       add("accusation", member,
           absl::StrCat(proven.Contains(member) ? "proven to have equivocated; "
                        : faulty.Contains(member) ? ""
@@ -318,18 +363,13 @@ std::string Survey::Status() const {
       asked.Where([this](NodeId node) { return !answers.contains(node); });
   if (!silent.empty())
     absl::StrAppend(&text, "no_answer: ", NamedNumbers(silent), "\n");
+  std::set<absl::string_view> repeated;
   for (const absl::string_view line :
        absl::StrSplit(absl::string_view(base).substr(HeadlineOf(base).size()),
                       '\n', absl::SkipEmpty())) {
-    const auto begins = [line](absl::string_view name) {
-      return absl::StartsWith(line, name);
-    };
-    if (std::ranges::none_of(
-            std::initializer_list<absl::string_view>{
-                "summary:", "healthy:", "proven_faulty:", "proofs:",
-                "faults_node_", "accusation_", "remedy_", "claim_of_",
-                "no_answer:"},
-            begins))
+    const std::pair<absl::string_view, absl::string_view> field =
+        absl::StrSplit(line, absl::MaxSplits(": ", 1));
+    if (IsRepeated(field.first) && repeated.insert(field.first).second)
       absl::StrAppend(&text, Printable(line), "\n");
   }
   return text;

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/protocol/fault.h"
+#include "net/codec/json.h"
 #include "node/status/status_text.h"
 
 namespace distdb {
@@ -64,6 +65,39 @@ TEST_F(SurveyTest, WhatOneVoterSaysNeverLooksLikeAVerdict) {
   survey_.answers = {{NodeId(0), {"replace node 3\nhealthy: no\n"}}};
   EXPECT_THAT(survey_.Status(),
               ::testing::StartsWith("unconfirmed, node 1 says: "));
+}
+
+TEST_F(SurveyTest, NoLineThatOneVoterAddsIsShown) {
+  const std::string honest = survey_.Status();
+  for (const std::string line :
+       {"healthy", "summary", "proven_faulty : node 3", " remedy_node_3: x",
+        "faults_proven: replace node 3", "grant_a: replace node 3"}) {
+    for (const NodeId liar : survey_.asked) {
+      Survey survey = survey_;
+      survey.answers[liar].status += line + "\n";
+      EXPECT_EQ(survey.Status(), honest);
+    }
+  }
+}
+
+TEST_F(SurveyTest, ALoneAnswerHasEachKnownFieldOnce) {
+  survey_.answers = {
+      {NodeId(0), {"up\nkeys: 1\nhealthy\nsummary\nkeys: 2\nmembers: 3\n"}}};
+  EXPECT_THAT(survey_.Status(),
+              ::testing::EndsWith("no_answer: nodes 2,3,4,5,6\nkeys: 1\n"));
+}
+
+TEST_F(SurveyTest, JsonCallsOnlyMembersWithAVerdictFaulty) {
+  for (const std::string spelling :
+       {R"("faulty":true)", R"("faulty" : true)", R"("f\u0061ulty":1)"}) {
+    EXPECT_THAT(survey_.StatusAsJson(R"([{"node":3,)" + spelling + "}]"),
+                ::testing::HasSubstr(R"("faulty":false)"));
+  }
+  for (const uint32_t accuser : {0, 1}) Accuse(NodeId(accuser), NodeId(2));
+  EXPECT_THAT(survey_.StatusAsJson(R"([{"node":3,"faulty":false}])"),
+              ::testing::HasSubstr(R"("faulty":true)"));
+  for (const std::string malformed : {"{", "7", "[7]", R"([{"node":"x"}])"})
+    EXPECT_TRUE(IsJson(survey_.StatusAsJson(malformed))) << malformed;
 }
 
 TEST_F(SurveyTest, OneAccuserSufficesWithAProof) {
