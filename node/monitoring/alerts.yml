@@ -119,7 +119,8 @@ groups:
         # More instances say so than may be Byzantine themselves.
         expr: >-
           count by (job, node) (max by (job, instance, node) (distdb_peer_faulty) == 1)
-          > on (job) group_left floor((count by (job) (up{job=~"distdb(-etcd)?"}) - 1) / 3)
+          > on (job) group_left
+          floor((count by (job) (max by (job, instance) (up{job=~"distdb(-etcd)?"})) - 1) / 3)
         labels: {severity: critical}
         annotations:
           summary: "node {{ $labels.node }} is Byzantine: replace it"

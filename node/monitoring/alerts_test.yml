@@ -212,6 +212,9 @@ tests:
       - {series: 'up{job="distdb", instance="b"}', values: "1x3"}
       - {series: 'up{job="distdb", instance="c"}', values: "1x3"}
       - {series: 'up{job="distdb", instance="d"}', values: "1x3"}
+      - {series: 'up{job="distdb", instance="a", again="1"}', values: "1x3"}
+      - {series: 'up{job="distdb", instance="a", again="2"}', values: "1x3"}
+      - {series: 'up{job="distdb", instance="a", again="3"}', values: "1x3"}
       - {series: 'distdb_peer_faulty{job="distdb", instance="a", node="2"}', values: "1x3"}
       - {series: 'distdb_peer_faulty{job="distdb", instance="a", node="2", again="1"}', values: "1x3"}
       - {series: 'distdb_peer_faulty{job="distdb", instance="b", node="1"}', values: "1x3"}
