@@ -74,7 +74,6 @@ absl::Status Dedicate(const std::string& dir, const std::string& application,
                       NodeConfig& config) {
   config.set_application(application);
   config.clear_client_names();
-  config.clear_read_all_keys();
   if (config.has_issued_certificate()) {
     absl::Status created =
         ReadOrCreateCa(CredentialsPath(dir, application)).status();
@@ -102,6 +101,9 @@ void InheritFromReplaced(const std::string& dir, uint32_t id,
   absl::StatusOr<NodeConfig> old = ReadConfig(ConfigPath(dir, id));
   if (!old.ok() || old->application() != application) return;
   if (application.empty()) {
+    if (old->read_all_keys()) config.set_read_all_keys(true);
+    if (old->has_audit_log()) config.set_audit_log(old->audit_log());
+    if (old->has_record_file()) config.set_record_file(old->record_file());
     for (const std::string& name : old->client_names()) {
       if (std::count(config.client_names().begin(), config.client_names().end(),
                      name) == 0)
@@ -169,6 +171,10 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
   if (!config.ok() && !application.empty())
     config = ConfigOfMember(dir, members);
   if (!config.ok()) return config.status();
+  // These belong to one node: a privilege, and files that two must not share.
+  config->clear_read_all_keys();
+  config->clear_audit_log();
+  config->clear_record_file();
   if (replaces) InheritFromReplaced(dir, id, application, *config);
   const Member like = FindMember(*config, config->node_id());
   const int up = static_cast<int>(id) - static_cast<int>(like.id());
@@ -212,8 +218,6 @@ absl::StatusOr<NodeConfig> DraftNode(const std::string& dir, uint32_t id,
   const std::string peer = AddressOn(host, like.peer_address(), up, taken);
   if (!client.empty()) added.set_client_address(client);
   if (!peer.empty()) added.set_peer_address(peer);
-  // Two nodes of one machine must not write the same file.
-  if (host.empty() && !replaces) config->clear_audit_log();
   config->set_node_id(id);
   config->set_data_dir(absl::StrCat("node-", id));
   config->set_key_file(absl::StrCat("node-", id, "/key.pem"));

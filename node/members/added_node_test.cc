@@ -41,6 +41,35 @@ TEST(AddedNodeTest, KeepsAWildcardOrLoopbackAddressForHttp) {
   }
 }
 
+TEST(AddedNodeTest, OnlyItsReplacementInheritsANodesFilesAndPrivilege) {
+  const TempDir dir;
+  ClusterPlan plan = DrawPlan(ORDERED, ConsecutivePorts(6, 7001)).value();
+  plan.endpoints = 2;
+  ASSERT_TRUE(WriteClusterFiles(plan, dir.path()).ok());
+  for (const int id : {1, 3, 5}) {
+    std::ofstream(ConfigPath(dir.path(), id), std::ios::app)
+        << "read_all_keys: true audit_log: 'a" << id << "' record_file: 'r"
+        << id << "'\n";
+  }
+  for (int id = 1; id <= 8; ++id) {
+    std::vector<Member> others;
+    for (int other = 1; other <= 6; ++other) {
+      if (other == id) continue;
+      others.emplace_back().set_id(other);
+      others.back().set_public_key(ToString(plan.keys[other - 1].public_key()));
+    }
+    const NodeConfig config =
+        DraftNode(dir.path(), id, "", others,
+                  ApplicationOf(dir.path(), id == 8 ? 5 : id),
+                  /*replaces=*/id <= 6)
+            .value();
+    const bool had = id == 1 || id == 3 || id == 5;
+    EXPECT_EQ(config.read_all_keys(), had) << id;
+    EXPECT_EQ(config.audit_log(), had ? "a" + std::to_string(id) : "");
+    EXPECT_EQ(config.record_file(), had ? "r" + std::to_string(id) : "");
+  }
+}
+
 TEST(AddedNodeTest, AReplacedEndpointAdmitsTheSameClients) {
   for (const int endpoints : {1, 2}) {
     const TempDir dir;
