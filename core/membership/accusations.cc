@@ -4,6 +4,7 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,6 +19,12 @@ namespace {
 
 // Lines follow: "accusation ACCUSED_KEY ACCUSER_KEY KIND", and "verdict ACCUSED_KEY".
 constexpr absl::string_view kAccusationsMagic = "distdb accusations 1\n";
+
+FaultKind CommonestKind(const auto& kinds) {
+  return std::ranges::max(kAllFaultKinds, {}, [&](FaultKind kind) {
+    return std::ranges::count(kinds, kind);
+  });
+}
 
 }  // namespace
 
@@ -91,12 +98,19 @@ std::map<NodeId, Charge> Accusations::Charges(const Roster& roster) const {
 }
 
 std::vector<Accusation> Accusations::MadeBy(NodeId accuser,
-                                            const Roster& roster) const {
+                                            const Roster& roster,
+                                            const WeakQuorum& quorum) const {
+  const bool is_voter = roster.contains(accuser) &&
+                        quorum.Counts(accuser, roster.at(accuser).machine.key);
   std::vector<Accusation> made;
   for (const auto& [accused, charge] : Charges(roster)) {
-    if (charge.accusers.contains(accuser))
+    const std::string& key = roster.at(accused).machine.key;
+    if (charge.accusers.contains(accuser)) {
+      made.push_back({key, charge.accusers.at(accuser)});
+    } else if (charge.has_verdict && is_voter && accused != accuser) {
       made.push_back(
-          {roster.at(accused).machine.key, charge.accusers.at(accuser)});
+          {key, CommonestKind(cases_.at(key).accusers | std::views::values)});
+    }
   }
   return made;
 }

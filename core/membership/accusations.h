@@ -2,8 +2,9 @@
 //
 // A node that catches a peer knows that it is Byzantine, but mostly cannot prove that to others. So
 // it accuses the peer's key. The others reach a *verdict* once f + 1 voters have done so, since one
-// of those is correct. A verdict is final, and concerns a key: the machine that replaces the
-// accused one starts without any.
+// of those is correct. A voter with a verdict joins the accusers, so that later members reach it
+// too. A verdict is final, and concerns a key: the machine that replaces the accused one starts
+// without any.
 //
 // Bound: one accusation for each pair of keys that have been in the roster together.
 
@@ -43,8 +44,9 @@ class Accusations {
 
   // For each member that is accused, or has a verdict.
   std::map<NodeId, Charge> Charges(const Roster& roster) const;
-  // What that member has said of the present ones.
-  std::vector<Accusation> MadeBy(NodeId accuser, const Roster& roster) const;
+  // What that member, whose record this is, tells its peers of the present ones.
+  std::vector<Accusation> MadeBy(NodeId accuser, const Roster& roster,
+                                 const WeakQuorum& quorum) const;
 
  private:
   struct Case {

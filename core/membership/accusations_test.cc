@@ -23,12 +23,15 @@ class AccusationsTest : public ::testing::Test {
       roster_[node].machine.key = absl::StrCat("key", node.value());
   }
 
-  bool Accuse(NodeId accuser, const std::string& key = "key0") {
+  WeakQuorum Quorum() {
     KeysByNode voters;
     for (const NodeId node : NodeSet::FirstN(7))
       voters[node] = roster_[node].machine.key;
+    return WeakQuorum(voters, 2);
+  }
+  bool Accuse(NodeId accuser, const std::string& key = "key0") {
     return accusations_.Add(accuser, {key, FaultKind::kForgedWrite}, roster_,
-                            WeakQuorum(voters, 2));
+                            Quorum());
   }
   bool HasVerdict() {
     return accusations_.Charges(roster_)[kAccused].has_verdict;
@@ -62,13 +65,34 @@ TEST_F(AccusationsTest, AReplacedAccuserDoesNotCountBesideItsSuccessor) {
 TEST_F(AccusationsTest, AVerdictOutlastsARestartAndItsAccusersButNotItsKey) {
   for (const uint32_t accuser : {1, 2, 3}) Accuse(NodeId(accuser));
   accusations_ = Accusations::FromText(accusations_.ToText()).value();
-  EXPECT_EQ(accusations_.MadeBy(NodeId(2), roster_),
+  EXPECT_EQ(accusations_.MadeBy(NodeId(2), roster_, Quorum()),
             std::vector({Accusation{"key0", FaultKind::kForgedWrite}}));
   for (const uint32_t accuser : {1, 2, 3})
     roster_[NodeId(accuser)].machine.key += "'";
   EXPECT_TRUE(HasVerdict());
   roster_[kAccused].machine.key = "new";
   EXPECT_TRUE(accusations_.Charges(roster_).empty());
+}
+
+TEST_F(AccusationsTest, NewVotersLearnAVerdictButNoLesserAccusation) {
+  for (const uint32_t accusers : {2, 3}) {
+    accusations_ = {};
+    for (uint32_t id = 1; id <= accusers; ++id) Accuse(NodeId(id));
+    std::vector<Accusations> records(7, accusations_);
+    for (uint32_t id = 1; id < 7; ++id) {
+      roster_[NodeId(id)].machine.key += "'";
+      records[id] = {};
+      for (uint32_t peer = 1; peer < 7; ++peer) {
+        for (const Accusation& each :
+             records[peer].MadeBy(NodeId(peer), roster_, Quorum())) {
+          EXPECT_EQ(each.kind, FaultKind::kForgedWrite);
+          records[id].Add(NodeId(peer), each, roster_, Quorum());
+        }
+      }
+      EXPECT_EQ(records[id].Charges(roster_)[kAccused].has_verdict,
+                accusers == 3);
+    }
+  }
 }
 
 TEST_F(AccusationsTest, KeysOfNoMemberTakeNoSpace) {

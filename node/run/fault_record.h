@@ -46,7 +46,8 @@ class FaultRecord {
     return accusations_.Charges(roster());
   }
   std::vector<Accusation> OwnAccusations() const {
-    return accusations_.MadeBy(self(), roster());
+    return accusations_.MadeBy(self(), roster(),
+                               members_.tracker().weak_quorum());
   }
   // The last one against that number, which may since have gone to another machine; or empty.
   std::string ProofAgainst(NodeId accused) const;
