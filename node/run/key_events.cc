@@ -91,7 +91,8 @@ void KeyEvents::Deliver(const Delivery& delivery, const Store& store,
            entry.version.seq == delivery.instance.seq;
   };
   const Touched touched = TouchedBy(*batch);
-  if (touched.flushes) tell("", KeyEvent::kFlushed);
+  if (touched.flushes && store.HasClearedSince(delivery.position))
+    tell("", KeyEvent::kFlushed);
   needs_history_ |= HasEtcd(*batch) ||
                     (batch->tick.has_value() && !batch->tick->leases.empty());
   for (const absl::string_view key : touched.written) {

@@ -148,6 +148,23 @@ TEST_F(LargeDeleteTest, IsToldInSlicesThatOutlastACompaction) {
   EXPECT_EQ(last_["a7"], KeyEvent::kSet);
 }
 
+TEST_F(KeyEventsTest, AFlushIsToldOnlyIfItTookEffect) {
+  const std::string batch = ordered::BatchWith({OperationKind::kFlush});
+  for (const bool takes_effect : {false, true, false}) {
+    const InstanceId id{Epoch(1), NodeId(0), Seq(++position_)};
+    if (takes_effect)
+      ApplyInOrder(id, position_, *DecodeOrderedBatch(batch), kValueBytesMax,
+                   store_);
+    int flushes = 0;
+    events_.Deliver(
+        {.instance = id, .payload = Payload(batch), .position = position_},
+        store_, [&](absl::string_view, KeyEvent event) {
+          flushes += event == KeyEvent::kFlushed;
+        });
+    EXPECT_EQ(flushes, takes_effect ? 1 : 0);
+  }
+}
+
 TEST_F(LargeDeleteTest, IsReportedAsLostAfterAFlush) {
   Step(etcd::AsOperation(etcd::Put{"b"}));
   Step({OperationKind::kFlush});
