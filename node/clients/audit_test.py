@@ -81,7 +81,7 @@ class FaultyVoterTest(ClusterTest):
         status = json.loads(self.command('status', '--json').stdout)
         self.assertFalse(status['healthy'])
         self.assertEqual(status['proven_faulty'], 'node 1')
-        self.assertEqual(['faulty' in each for each in status['members']], [False] * 6)
+        self.assertEqual([each['node'] for each in status['members'] if each['faulty']], [1])
         with self.assertRaisesRegex(SystemExit, 'Byzantine'):
             cluster.operate('lead', '1')
         wait_for('node 1 to lead', lambda: self.command('lead', '1', '--yes').returncode == 0)
@@ -141,7 +141,7 @@ class AuditLogTest(ClusterTest):
         self.assertEqual(
             [(line['operation'], line.get('keys') or line['ranges']) for line in lines],
             [('put', ['a/1', 'a/größe']), ('increment', ['n']), ('delete', ['n']),
-             ('put', [{'base64': '/w=='}]), ('delete', [{'key': 'a/', 'end': 'a0', 'count': 2}]),
+             ('put', [{'base64': '/w=='}]), ('delete', [{'prefix': 'a/', 'count': 2}]),
              ('put', ['brief']), ('expiry', ['brief'])])
         self.assertEqual({(line['origin'], line['grant']) for line in lines[:-1]}, {(5, 'app')})
         self.assertNotIn('origin', lines[-1])

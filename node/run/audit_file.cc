@@ -22,6 +22,17 @@ absl::Status AuditError(const std::string& path) {
   return absl::UnavailableError(absl::StrCat(path, ": ", std::strerror(errno)));
 }
 
+// As far as it goes.
+bool BeginsLikeAuditLine(absl::string_view text) {
+  return !text.empty() &&
+         std::ranges::any_of(
+             std::initializer_list<absl::string_view>{R"({"revision":)",
+                                                      R"({"operation":)"},
+             [text](absl::string_view start) {
+               return absl::StartsWith(start, text.substr(0, start.size()));
+             });
+}
+
 }  // namespace
 
 absl::StatusOr<UniqueFd> AuditFile::Open(uint64_t& size) const {
@@ -38,7 +49,7 @@ absl::StatusOr<UniqueFd> AuditFile::Open(uint64_t& size) const {
   return file;
 }
 
-AuditFile::End AuditFile::RecoverEnd(absl::string_view mark) const {
+AuditFile::End AuditFile::RecoverEnd() const {
   constexpr uint64_t kSearchedBytes = 4 << 20;
   uint64_t size = 0;
   const absl::StatusOr<UniqueFd> file = Open(size);
@@ -53,7 +64,7 @@ AuditFile::End AuditFile::RecoverEnd(absl::string_view mark) const {
           .was_torn = whole < tail.size()};
   end.last_line.erase(0, end.last_line.rfind('\n') + 1);
   if (end.was_torn &&
-      (!absl::StrContains(end.last_line, mark) ||
+      (!BeginsLikeAuditLine(whole == 0 ? tail : end.last_line) ||
        ftruncate(file->get(), static_cast<off_t>(start + whole)) != 0))
     Append("\n").IgnoreError();
   return end;

@@ -22,8 +22,8 @@ struct AuditFile {
     bool was_torn =
         false;  // A crash had cut the line after it short, which is now removed.
   };
-  // It removes a torn line only if the one before has `mark`.
-  End RecoverEnd(absl::string_view mark) const;
+  // It removes nothing from a file that is no audit log.
+  End RecoverEnd() const;
 
   // Appends all of the lines, or none.
   absl::Status Append(absl::string_view lines) const;

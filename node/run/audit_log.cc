@@ -19,6 +19,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "core/base/key_prefix.h"
 #include "net/codec/json.h"
 #include "node/logging/background_thread.h"
 #include "node/run/audit_file.h"
@@ -78,8 +79,12 @@ void AppendWrite(const TracedWrite& write, std::string& lines) {
   if (!write.ranges.empty()) {
     JsonArray ranges;
     for (const TracedWrite::Range& range : write.ranges) {
-      JsonObject each("key", JsonBytes{range.key}, "count", range.count);
-      if (!range.end.empty()) each.Add("end", JsonBytes{range.end});
+      // The end of a prefix need not be text.
+      const bool is_prefix = range.end == EndOfPrefix(range.key);
+      JsonObject each(is_prefix ? "prefix" : "key", JsonBytes{range.key},
+                      "count", range.count);
+      if (!is_prefix && !range.end.empty())
+        each.Add("end", JsonBytes{range.end});
       ranges.Add(std::move(each));
     }
     absl::StrAppend(&lines, R"(,"ranges":)", ranges.Finish());
@@ -199,10 +204,10 @@ void AuditLog::Writer::Add(AuditItem item) {
 }
 
 uint64_t AuditLog::Writer::RecoverPosition() const {
-  auto [line, was_torn] = file_.RecoverEnd(mark_);
+  auto [line, was_torn] = file_.RecoverEnd();
   if (const std::string rotated = file_.path + ".1";
       line.empty() && access(rotated.c_str(), F_OK) == 0)
-    line = AuditFile{rotated, UINT64_MAX}.RecoverEnd(mark_).last_line;
+    line = AuditFile{rotated, UINT64_MAX}.RecoverEnd().last_line;
   const size_t at = line.rfind(mark_);
   uint64_t position = 0;
   if (at == std::string::npos ||

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/key_prefix.h"
 #include "net/codec/json.h"
 #include "node/testing/temp_dir.h"
 
@@ -93,6 +94,33 @@ TEST_F(AuditLogTest, AStartAfterARotationFindsTheLastLine) {
   AuditLog(config_).OnApplied(PutAt(9));
   std::filesystem::rename(config_.audit_log(), config_.audit_log() + ".1");
   EXPECT_EQ(AuditLog(config_).TracedUpTo(), 9u);
+}
+
+TEST_F(AuditLogTest, ATornFirstLineIsRemovedButNoOtherText) {
+  AuditLog(config_).OnApplied(PutAt(9));
+  const std::string first = Lines()[0];
+  for (size_t kept = 1; kept <= first.size(); ++kept) {
+    std::ofstream(config_.audit_log()) << first.substr(0, kept);
+    EXPECT_EQ(AuditLog(config_).TracedUpTo(), 0u);
+    EXPECT_EQ(Lines().size(), 1u);
+  }
+  std::ofstream(config_.audit_log()) << R"({"notes":1})";
+  EXPECT_EQ(AuditLog(config_).TracedUpTo(), 0u);
+  EXPECT_EQ(Lines()[0], R"({"notes":1})");
+}
+
+TEST_F(AuditLogTest, ADeletedPrefixStaysText) {
+  for (const std::string prefix : {"a/", "стоп", "\x7f"}) {
+    std::filesystem::remove(config_.audit_log());
+    AuditLog(config_).OnApplied(
+        {.position = 1,
+         .writes = {
+             {.operation = "delete",
+              .ranges = {
+                  {.key = prefix, .end = EndOfPrefix(prefix), .count = 2}}}}});
+    EXPECT_THAT(Lines()[0], ::testing::HasSubstr(R"([{"prefix":")" + prefix +
+                                                 R"(","count":2}])"));
+  }
 }
 
 TEST_F(AuditLogTest, TheLinesOfAnotherClusterDoNotCount) {
