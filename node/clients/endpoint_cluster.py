@@ -99,12 +99,15 @@ class EndpointCluster(Nodes):
         return str(self.etcd(node, '', 'auth/authenticate', name='default',
                              password=self.password(node))['token'])
 
-    def etcd(self, node: int, token: str, method: str, **fields: object) -> dict[str, Any]:
+    def open_etcd(self, node: int, token: str, method: str, **fields: object) -> Any:
         request = urllib.request.Request(
             f'{self.url(node)}/v3/{method}', json.dumps(fields).encode(),
             {'Authorization': token} if token else {})
         tls = ssl.create_default_context(cafile=self.credentials(node) / 'ca.pem')
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}),
                                              urllib.request.HTTPSHandler(context=tls))
-        with opener.open(request, timeout=PATIENCE) as answer:
+        return opener.open(request, timeout=PATIENCE)
+
+    def etcd(self, node: int, token: str, method: str, **fields: object) -> dict[str, Any]:
+        with self.open_etcd(node, token, method, **fields) as answer:
             return dict(json.load(answer))

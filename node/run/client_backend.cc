@@ -362,15 +362,13 @@ bool ClientBackend::RefreshScope() {
   if (std::exchange(scope_configuration_, number) == number) return false;
   const Grants::value_type* const grant =
       GrantOf(*grants, replica.config().self);
-  scope_.reset();
-  if (grant == nullptr) {
-    // It serves only backups. Those are for the operator's users, and not for an application's.
-    if (!config_.application().empty() && !members_.AwaitsFirstGrant())
-      scope_.emplace(nullptr);
-    return false;
-  }
-  if (!grant->second.CoversAll()) scope_.emplace(grant);
-  const std::optional<ReadScope> before = std::exchange(admitted_by_, scope_);
+  const std::optional<ReadScope> before = std::exchange(scope_, std::nullopt);
+  // Without a grant it serves only backups. Those are for the operator's users, and not for an
+  // application's.
+  if (grant != nullptr
+          ? !grant->second.CoversAll()
+          : !config_.application().empty() && !members_.AwaitsFirstGrant())
+    scope_.emplace(grant);
   return scope_.has_value() &&
          (!before.has_value() ||
           !KeepsRights(before->reader(), scope_->reader()));

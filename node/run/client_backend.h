@@ -184,8 +184,6 @@ class ClientBackend final : public Backend {
   ClusterStats& stats_;
   std::optional<uint32_t> scope_configuration_;
   std::optional<ReadScope> scope_;
-  // The last one with a grant, by which requests may have been admitted. Unset: all keys.
-  std::optional<ReadScope> admitted_by_;
   const LiveStatus status_;
   flow::Admission admission_;
   flow::Baseline baseline_;
