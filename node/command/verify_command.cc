@@ -111,12 +111,14 @@ int VerifyProof(const std::string& path, absl::string_view bytes) {
         absl::StrCat(path, " is not a valid proof against the key that node ",
                      id, " has in --dir"));
   }
-  std::puts(
-      absl::StrCat(path, ": node ", id,
-                   " equivocated: it signed two different entries at index ",
-                   proof.shorter.place.index, " in view ", proof.view,
-                   "; replace it: distdb members replace ", id)
-          .c_str());
+  std::puts(absl::StrCat(
+                path, ": node ", id,
+                " equivocated: it signed two different entries at index ",
+                proof.shorter.place.index, " in view ", proof.view,
+                absl::GetFlag(FLAGS_earlier).empty()
+                    ? absl::StrCat("; replace it: distdb members replace ", id)
+                    : ", with its earlier key")
+                .c_str());
   return kExitDone;
 }
 
