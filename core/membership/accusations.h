@@ -3,8 +3,10 @@
 // A node that catches a peer knows that it is Byzantine, but mostly cannot prove that to others. So
 // it accuses the peer's key. The others reach a *verdict* once f + 1 voters have done so, since one
 // of those is correct. A voter with a verdict joins the accusers, so that later members reach it
-// too. A verdict is final, and concerns a key: the machine that replaces the accused one starts
-// without any.
+// too. A verdict concerns a key: the machine that replaces the accused one starts without any.
+//
+// A node that lags may judge by an f that has since grown. So a verdict records its f, also when it
+// is passed on, and counts only where f is no larger.
 //
 // Bound: one accusation for each pair of keys that have been in the roster together.
 
@@ -43,15 +45,23 @@ class Accusations {
            const WeakQuorum& quorum);
 
   // For each member that is accused, or has a verdict.
-  std::map<NodeId, Charge> Charges(const Roster& roster) const;
+  std::map<NodeId, Charge> Charges(const Roster& roster,
+                                   const WeakQuorum& quorum) const;
   // What that member, whose record this is, tells its peers of the present ones.
   std::vector<Accusation> MadeBy(NodeId accuser, const Roster& roster,
                                  const WeakQuorum& quorum) const;
 
  private:
+  struct Claim {
+    FaultKind kind = FaultKind::kMalformedMessage;
+    int withstands = -1;
+  };
   struct Case {
-    std::map<std::string, FaultKind> accusers;  // By key.
-    bool has_verdict = false;
+    // The claims of present members that withstand so many liars.
+    std::map<NodeId, FaultKind> Accusers(const Roster& roster, int liars) const;
+
+    std::map<std::string, Claim> claims;  // By the accuser's key.
+    int verdict_withstands = -1;
   };
 
   std::map<std::string, Case> cases_;  // By the accused key.

@@ -23,18 +23,18 @@ class AccusationsTest : public ::testing::Test {
       roster_[node].machine.key = absl::StrCat("key", node.value());
   }
 
-  WeakQuorum Quorum() {
+  WeakQuorum Quorum(int liars = 2) {
     KeysByNode voters;
     for (const NodeId node : NodeSet::FirstN(7))
       voters[node] = roster_[node].machine.key;
-    return WeakQuorum(voters, 2);
+    return WeakQuorum(voters, liars);
   }
   bool Accuse(NodeId accuser, const std::string& key = "key0") {
     return accusations_.Add(accuser, {key, FaultKind::kForgedWrite}, roster_,
                             Quorum());
   }
   bool HasVerdict() {
-    return accusations_.Charges(roster_)[kAccused].has_verdict;
+    return accusations_.Charges(roster_, Quorum())[kAccused].has_verdict;
   }
 
   Roster roster_;
@@ -71,7 +71,7 @@ TEST_F(AccusationsTest, AVerdictOutlastsARestartAndItsAccusersButNotItsKey) {
     roster_[NodeId(accuser)].machine.key += "'";
   EXPECT_TRUE(HasVerdict());
   roster_[kAccused].machine.key = "new";
-  EXPECT_TRUE(accusations_.Charges(roster_).empty());
+  EXPECT_TRUE(accusations_.Charges(roster_, Quorum()).empty());
 }
 
 TEST_F(AccusationsTest, NewVotersLearnAVerdictButNoLesserAccusation) {
@@ -89,8 +89,34 @@ TEST_F(AccusationsTest, NewVotersLearnAVerdictButNoLesserAccusation) {
           records[id].Add(NodeId(peer), each, roster_, Quorum());
         }
       }
-      EXPECT_EQ(records[id].Charges(roster_)[kAccused].has_verdict,
+      EXPECT_EQ(records[id].Charges(roster_, Quorum())[kAccused].has_verdict,
                 accusers == 3);
+    }
+  }
+}
+
+TEST_F(AccusationsTest, VotersThatLagBehindAGrowthOfFConvictNobodyForGood) {
+  for (const int old_liars : {0, 1}) {
+    // Nodes 1 and 2 lie. Nodes 3 and 4 lag, and then catch up.
+    std::vector<Accusations> records(7);
+    for (const bool lag : {true, false}) {
+      const auto quorum = [&](uint32_t id) {
+        return Quorum(lag && id <= 4 ? old_liars : 2);
+      };
+      for (uint32_t id = 3; id < 7; ++id) {
+        for (const uint32_t liar : {1, 2})
+          records[id].Add(NodeId(liar), {"key0"}, roster_, quorum(id));
+        for (uint32_t peer = 3; peer < 7; ++peer) {
+          if (peer == id) continue;
+          for (const Accusation& each :
+               records[peer].MadeBy(NodeId(peer), roster_, quorum(peer)))
+            records[id].Add(NodeId(peer), each, roster_, quorum(id));
+        }
+        records[id] = Accusations::FromText(records[id].ToText()).value();
+        EXPECT_EQ(
+            records[id].Charges(roster_, quorum(id))[kAccused].has_verdict,
+            lag && id <= 4);
+      }
     }
   }
 }

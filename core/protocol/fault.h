@@ -14,6 +14,7 @@
 
 #include "absl/strings/string_view.h"
 #include "core/base/digest.h"
+#include "core/base/node_set.h"
 #include "core/base/types.h"
 
 namespace distdb {
@@ -55,6 +56,8 @@ struct Fault {
 struct Accusation {
   std::string key;
   FaultKind kind = FaultKind::kMalformedMessage;
+  // The number of liars up to which it holds. Only a verdict that is passed on has a limit.
+  int withstands = kNodesMax;
 
   friend bool operator==(const Accusation&, const Accusation&) = default;
 };

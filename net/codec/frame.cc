@@ -60,6 +60,7 @@ void Fill(const Ping& from, wire::Ping& to) {
     wire::Ping::Accusation& added = *to.add_accusations();
     added.set_key(accusation.key);
     added.set_kind(static_cast<uint32_t>(accusation.kind));
+    added.set_withstands(static_cast<uint32_t>(accusation.withstands));
   }
   for (const StateMark& state : vitals.states) {
     to.add_states(state.position);
@@ -91,7 +92,8 @@ std::vector<Accusation> ReadAccusations(const wire::Ping& from) {
   for (const wire::Ping::Accusation& each : from.accusations()) {
     if (accusations.size() == kNodesMax) break;
     accusations.push_back(
-        {each.key().substr(0, kLongerThanAnyKey), FaultKindOf(each.kind())});
+        {each.key().substr(0, kLongerThanAnyKey), FaultKindOf(each.kind()),
+         static_cast<int>(std::min<uint32_t>(each.withstands(), kNodesMax))});
   }
   return accusations;
 }

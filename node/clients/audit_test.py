@@ -98,7 +98,7 @@ class FaultyVoterTest(ClusterTest):
         key = json.loads(cluster.operate('members', '--json'))['members'][1]['key']
         cluster.kill(4)
         mock = MockMember(cluster, 4)
-        accusation = encode({1: key.encode(), 2: 1})
+        accusation = encode({1: key.encode(), 2: 1, 3: 64})
         for node in (1, 2, 3, 5):
             with mock.link(node) as link:
                 before = len(cluster.log(node).read_text().splitlines())
@@ -245,6 +245,22 @@ class ReadScopeTest(ClusterTest):
         self.narrow()
         app('SET', 'secret', 'unseen')
         self.assertEqual((watch.stdout.read(), watch.wait()), ('', 1))
+
+    def test_a_snapshot_ends_when_its_grant_is_removed_or_narrowed(self):
+        cluster = self.start()
+        for key in range(24):  # More than the sockets hold.
+            cluster.redis(5)('SET', f'large:{key}', 'x' * 1_000_000)
+        cluster.operate('grant', 'app', '--nodes=5', '--prefix=large:')
+        for change in ('--prefix=jobs:', '--remove'):
+            with self.subTest(change):
+                cluster.operate('grant', 'all', '--nodes=6', '--prefix=', '--yes')
+                wait_for('the grant', lambda: cluster.redis(6)('GET', 'secret'))
+                with cluster.open_etcd(6, cluster.token(6), 'maintenance/snapshot') as snapshot:
+                    self.assertIn(b'blob', snapshot.readline())
+                    cluster.operate('grant', 'all', change)
+                    wait_for('the change', lambda: 'prefix=""' not in cluster.status(6).get(
+                        'grant_all', ''))
+                    self.assertIn('error', json.loads(snapshot.readlines()[-1]))
 
     def test_a_flush_ends_a_watch(self):
         cluster = self.start()

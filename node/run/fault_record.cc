@@ -64,6 +64,7 @@ bool FaultRecord::NoteProof(NodeId accused, const Payload& proof) {
 void FaultRecord::Hear(NodeId accuser,
                        const std::vector<Accusation>& accusations) {
   for (const Accusation& each : accusations) Add(accuser, each);
+  LogLapsedVerdicts();
 }
 
 std::string FaultRecord::ProofAgainst(NodeId accused) const {
@@ -91,6 +92,21 @@ void FaultRecord::LogVerdicts() {
                                  DescribeAccusers(charge.accusers)),
                     {{"peer", uint64_t{accused.value()} + 1}});
   }
+}
+
+void FaultRecord::LogLapsedVerdicts() {
+  std::erase_if(logged_keys_, [this](const auto& logged) {
+    const auto& [accused, key] = logged;
+    if (Charges()[accused].has_verdict) return false;
+    if (roster().contains(accused) && roster().at(accused).machine.key == key) {
+      narrator_.Info(
+          "verdict",
+          absl::StrCat("node ", accused.value() + 1,
+                       " no longer counts as Byzantine: with the present "
+                       "voters, a verdict needs more accusers"));
+    }
+    return true;
+  });
 }
 
 void FaultRecord::Save() {

@@ -43,7 +43,7 @@ class FaultRecord {
   void Hear(NodeId accuser, const std::vector<Accusation>& accusations);
 
   std::map<NodeId, membership::Charge> Charges() const {
-    return accusations_.Charges(roster());
+    return accusations_.Charges(roster(), members_.tracker().weak_quorum());
   }
   std::vector<Accusation> OwnAccusations() const {
     return accusations_.MadeBy(self(), roster(),
@@ -62,6 +62,7 @@ class FaultRecord {
   }
   bool Add(NodeId accuser, const Accusation& accusation);
   void LogVerdicts();
+  void LogLapsedVerdicts();
   void Save();
 
   const NodeConfig& config_;

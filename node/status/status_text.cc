@@ -526,7 +526,7 @@ std::string FaultField(NodeId node, FaultKind kind) {
 }
 
 std::string DescribeAccusers(const std::map<NodeId, FaultKind>& accusers) {
-  if (accusers.empty()) return "by members that have left";
+  if (accusers.empty()) return "by members that have left or are down";
   NodeSet nodes;
   std::map<FaultKind, int> counts;
   for (const auto& [node, kind] : accusers) {
