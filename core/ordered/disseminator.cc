@@ -57,10 +57,9 @@ void Disseminator::Send(const Entry& entry, Effects& effects) {
   }
   if (!by_header.empty()) {
     SendHeader(by_header & voters, entry, WaitOfVoters(entry), effects);
-    // These do not judge the leader, and their headers overtake its whole queue of slices.
     SendHeader(by_header.Where(
                    [voters](NodeId node) { return !voters.Contains(node); }),
-               entry, Congestion(), effects);
+               entry, WaitOfOthers(entry), effects);
   }
   const NodeSet direct = node_.others().Where(
       [by_header](NodeId other) { return !by_header.Contains(other); });
@@ -76,13 +75,24 @@ bool Disseminator::ShouldRelay() const {
           Congestion() >= LeastAllowance(node_.config.raft.election_timeout));
 }
 
-Duration Disseminator::WaitOfVoters(const Entry& entry) const {
-  const Duration timeout = node_.config.raft.election_timeout;
+Duration Disseminator::TimeOfBacklog(const Entry& entry) const {
   const size_t backlog = node_.log.entries().BytesBetween(
       node_.log.commit_index(), node_.log.last_index());
-  return std::min({Congestion(),
-                   TimeBehind(backlog + entry.payload.size(), timeout) / 2,
+  return TimeBehind(backlog + entry.payload.size(),
+                    node_.config.raft.election_timeout);
+}
+
+Duration Disseminator::WaitOfVoters(const Entry& entry) const {
+  const Duration timeout = node_.config.raft.election_timeout;
+  return std::min({Congestion(), TimeOfBacklog(entry) / 2,
                    std::max(timeout, monitor_.LargeEntriesTimeout()) / 3});
+}
+
+// These do not judge the leader, and their headers overtake its whole queue of slices.
+Duration Disseminator::WaitOfOthers(const Entry& entry) const {
+  return std::min(Congestion(),
+                  LeastAllowance(node_.config.raft.election_timeout) +
+                      2 * TimeOfBacklog(entry));
 }
 
 void Disseminator::SendHeader(NodeSet to, const Entry& entry, Duration wait,

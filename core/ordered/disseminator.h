@@ -11,11 +11,11 @@
 // while it measures *congestion*: that grows while its links to more than f voters are backed up,
 // and drains while they are not.
 //
-// A header says how long the entry may wait for relayers: no longer than the congestion, and at a
-// voter half of what that write is allowed (pace.h). So a relayer cannot make a leader look slow
-// that needs only the other half. After the wait the receiver says MISSING, and gets the ORDER.
-// Nobody is blamed. But each such byte pauses the relaying for a while, so a faulty relayer forces
-// direct sending.
+// A header says how long the entry may wait for relayers: no longer than the congestion, in
+// proportion to the uncommitted bytes, and at a voter half of what that write is allowed (pace.h).
+// So a relayer cannot make a leader look slow that needs only the other half. After the wait the
+// receiver says MISSING, and gets the ORDER. Nobody is blamed. But each such byte pauses the
+// relaying for a while, so a faulty relayer forces direct sending.
 
 #ifndef DISTDB_CORE_ORDERED_DISSEMINATOR_H_
 #define DISTDB_CORE_ORDERED_DISSEMINATOR_H_
@@ -58,7 +58,10 @@ class Disseminator {
  private:
   Duration Congestion() const;
   bool ShouldRelay() const;
+  // For replicating the uncommitted entries and this one.
+  Duration TimeOfBacklog(const Entry& entry) const;
   Duration WaitOfVoters(const Entry& entry) const;
+  Duration WaitOfOthers(const Entry& entry) const;
   void SendHeader(NodeSet to, const Entry& entry, Duration wait,
                   Effects& effects) const;
   void SendSlices(const Payload& payload, NodeSet relayers, NodeSet receivers,

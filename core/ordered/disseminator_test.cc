@@ -315,30 +315,53 @@ TEST_F(DisseminatorTest, AMemberGetsAnEntryAgainOnlyOnce) {
   EXPECT_EQ(sent_[kLeader] / kBytes, 1u);
 }
 
-// After one fetch, an observer fetches whatever the votes name without waiting for the leader.
-TEST(RelayedObserverTest, ItFetchesNothingWhoseSlicesAreInTransit) {
-  constexpr int kObserver = 4;
-  testing::ChangingCluster group(Mode::kOrdered, 4);
-  testing::Cluster& cluster = group.cluster();
-  group.Observe(0, kObserver);
-  cluster.Run();
-  group.Start(kObserver);
-  cluster.Run();
-  const int leader = static_cast<int>(EngineAt(cluster, 0).view() % 4);
-  for (const int step : {1, 2}) {
-    cluster.Step(leader, Transit{.peer = NodeId((leader + step) % 4),
-                                 .to_peer = true,
-                                 .is_backed_up = true});
+// Four voters, whose leader is congested, and an observer.
+class RelayedObserverTest : public ::testing::Test {
+ protected:
+  static constexpr int kObserver = 4;
+
+  RelayedObserverTest() {
+    group_.Observe(0, kObserver);
+    cluster_.Run();
+    group_.Start(kObserver);
+    cluster_.Run();
+    leader_ = static_cast<int>(EngineAt(cluster_, 0).view() % 4);
+    for (const int step : {1, 2}) {
+      cluster_.Step(leader_, Transit{.peer = NodeId((leader_ + step) % 4),
+                                     .to_peer = true,
+                                     .is_backed_up = true});
+    }
   }
-  cluster.DropWhere([&](const InFlight& sent) {
-    return sent.from == leader && sent.to == kObserver;
+
+  testing::ChangingCluster group_{Mode::kOrdered, 4};
+  testing::Cluster& cluster_ = group_.cluster();
+  int leader_ = 0;
+};
+
+TEST_F(RelayedObserverTest, ItWaitsForLostSlicesInProportionToTheBacklog) {
+  const Duration timeout = cluster_.config(0).raft.election_timeout;
+  cluster_.DropWhere([](const InFlight& sent) {
+    return sent.to == kObserver && sent.message.kind == MessageKind::kSlice;
   });
-  cluster.Put(leader, "withheld", "v");
-  cluster.Run(2 * kSecond);
-  ASSERT_EQ(cluster.Get(kObserver, "withheld"), "v");
+  for (const size_t bytes : {300, 3'000, 30'000}) {
+    cluster_.Run(2 * kSecond);
+    cluster_.Put(leader_, "k", std::string(bytes, 'v'));
+    cluster_.Run(2 * (LeastAllowance(timeout) + TimeBehind(bytes, timeout)));
+    EXPECT_EQ(cluster_.Get(kObserver, "k").size(), bytes);
+  }
+}
+
+// After one fetch, an observer fetches whatever the votes name without waiting for the leader.
+TEST_F(RelayedObserverTest, ItFetchesNothingWhoseSlicesAreInTransit) {
+  cluster_.DropWhere([&](const InFlight& sent) {
+    return sent.from == leader_ && sent.to == kObserver;
+  });
+  cluster_.Put(leader_, "withheld", "v");
+  cluster_.Run(2 * kSecond);
+  ASSERT_EQ(cluster_.Get(kObserver, "withheld"), "v");
 
   std::vector<InFlight> slices;
-  cluster.DropWhere([&](const InFlight& sent) {
+  cluster_.DropWhere([&](const InFlight& sent) {
     if (sent.to != kObserver) return false;
     EXPECT_NE(sent.message.kind, MessageKind::kOrder);
     if (sent.message.kind == MessageKind::kSlice) slices.push_back(sent);
@@ -346,12 +369,12 @@ TEST(RelayedObserverTest, ItFetchesNothingWhoseSlicesAreInTransit) {
   });
   for (const int delay_ms : {1, 50, 200}) {
     const std::string value(50'000 + delay_ms, 'v');
-    cluster.Put(leader, "k", value);
-    cluster.Run(delay_ms * kMillisecond);
+    cluster_.Put(leader_, "k", value);
+    cluster_.Run(delay_ms * kMillisecond);
     for (const InFlight& sent : std::exchange(slices, {}))
-      cluster.Step(kObserver, Receive{NodeId(sent.from), sent.message});
-    cluster.Settle();
-    EXPECT_TRUE(cluster.Get(kObserver, "k") == value) << delay_ms;
+      cluster_.Step(kObserver, Receive{NodeId(sent.from), sent.message});
+    cluster_.Settle();
+    EXPECT_TRUE(cluster_.Get(kObserver, "k") == value) << delay_ms;
   }
 }
 
