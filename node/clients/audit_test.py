@@ -81,7 +81,7 @@ class FaultyVoterTest(ClusterTest):
         status = json.loads(self.command('status', '--json').stdout)
         self.assertFalse(status['healthy'])
         self.assertEqual(status['proven_faulty'], 'node 1')
-        self.assertEqual([each['node'] for each in status['members'] if each['faulty']], [1])
+        self.assertEqual(['faulty' in each for each in status['members']], [False] * 6)
         with self.assertRaisesRegex(SystemExit, 'Byzantine'):
             cluster.operate('lead', '1')
         wait_for('node 1 to lead', lambda: self.command('lead', '1', '--yes').returncode == 0)

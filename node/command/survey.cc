@@ -1,5 +1,9 @@
 #include "node/command/survey.h"
 
+#include <rapidjson/reader.h>
+#include <rapidjson/stringbuffer.h>
+#include <rapidjson/writer.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -22,8 +26,6 @@
 #include "core/base/fields.h"
 #include "core/modes.h"
 #include "core/protocol/fault.h"
-#include "google/protobuf/struct.pb.h"
-#include "google/protobuf/util/json_util.h"
 #include "net/socket.h"
 #include "node/command/look.h"
 #include "node/command/sign_in.h"
@@ -171,6 +173,36 @@ bool IsRepeated(absl::string_view name) {
           }));
 }
 
+// Copies JSON without the fields `faulty`, and fails at one that is no boolean.
+class VerdictFilter
+    : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, VerdictFilter> {
+ public:
+  explicit VerdictFilter(rapidjson::StringBuffer& json) : writer_(json) {}
+
+  bool Key(const char* name, rapidjson::SizeType size, bool /*copy*/) {
+    skips_ = absl::string_view(name, size) == "faulty";
+    return skips_ || writer_.Key(name, size);
+  }
+  bool Bool(bool value) {
+    return std::exchange(skips_, false) || writer_.Bool(value);
+  }
+  bool Null() { return !skips_ && writer_.Null(); }
+  bool RawNumber(const char* text, rapidjson::SizeType size, bool /*copy*/) {
+    return !skips_ && writer_.RawValue(text, size, rapidjson::kNumberType);
+  }
+  bool String(const char* text, rapidjson::SizeType size, bool /*copy*/) {
+    return !skips_ && writer_.String(text, size);
+  }
+  bool StartObject() { return !skips_ && writer_.StartObject(); }
+  bool EndObject(rapidjson::SizeType /*count*/) { return writer_.EndObject(); }
+  bool StartArray() { return !skips_ && writer_.StartArray(); }
+  bool EndArray(rapidjson::SizeType /*count*/) { return writer_.EndArray(); }
+
+ private:
+  rapidjson::Writer<rapidjson::StringBuffer> writer_;
+  bool skips_ = false;
+};
+
 // Its headline, if a correct voter shares that. Else it is marked as a claim.
 std::string Headline(const Survey& survey, NodeId speaker) {
   const std::string& status = survey.answers.at(speaker).status;
@@ -302,23 +334,15 @@ std::string Survey::Remedy(NodeId faulty) const {
 }
 
 std::string Survey::StatusAsJson(const std::string& members) const {
-  google::protobuf::ListValue list;
-  if (!google::protobuf::util::JsonStringToMessage(members, &list).ok())
-    list.Clear();
-  const NodeSet faulty = Faulty();
-  for (google::protobuf::Value& member : *list.mutable_values()) {
-    auto& fields = *member.mutable_struct_value()->mutable_fields();
-    const double number = fields["node"].number_value();
-    fields["faulty"].set_bool_value(!faulty
-                                         .Where([number](NodeId node) {
-                                           return node.value() + 1 == number;
-                                         })
-                                         .empty());
-  }
-  std::string json;
-  if (!google::protobuf::util::MessageToJsonString(list, &json).ok())
-    json = "[]";
-  return StatusJson(Status(), json);
+  rapidjson::StringBuffer json;
+  VerdictFilter filter(json);
+  rapidjson::StringStream input(members.c_str());
+  const bool is_valid =
+      !rapidjson::Reader()
+           .Parse<rapidjson::kParseIterativeFlag |
+                  rapidjson::kParseNumbersAsStringsFlag>(input, filter)
+           .IsError();
+  return StatusJson(Status(), is_valid ? json.GetString() : "[]");
 }
 
 std::string Survey::Status() const {

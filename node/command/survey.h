@@ -32,7 +32,7 @@ struct Survey {
   NodeId Speaker() const;
   // That status, with the health and the accusations that all answers show.
   std::string Status() const;
-  // `members` is the speaker's array of them, in which this corrects who is faulty.
+  // `members` is the speaker's array of them, from which this removes who is faulty.
   std::string StatusAsJson(const std::string& members) const;
   // The command that replaces a faulty member.
   std::string Remedy(NodeId faulty) const;

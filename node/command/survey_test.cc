@@ -87,15 +87,19 @@ TEST_F(SurveyTest, ALoneAnswerHasEachKnownFieldOnce) {
               ::testing::EndsWith("no_answer: nodes 2,3,4,5,6\nkeys: 1\n"));
 }
 
-TEST_F(SurveyTest, JsonCallsOnlyMembersWithAVerdictFaulty) {
+TEST_F(SurveyTest, JsonOmitsWhomTheSpeakerCallsFaulty) {
   for (const std::string spelling :
-       {R"("faulty":true)", R"("faulty" : true)", R"("f\u0061ulty":1)"}) {
-    EXPECT_THAT(survey_.StatusAsJson(R"([{"node":3,)" + spelling + "}]"),
-                ::testing::HasSubstr(R"("faulty":false)"));
+       {R"("faulty":true)", R"("faulty" : true)", R"("f\u0061ulty":true)"}) {
+    EXPECT_THAT(
+        survey_.StatusAsJson("[{" + spelling +
+                             R"(,"node":3,"a":0.5,"b":null}])"),
+        ::testing::EndsWith(R"("members":[{"node":3,"a":0.5,"b":null}]})"
+                            "\n"));
   }
-  for (const uint32_t accuser : {0, 1}) Accuse(NodeId(accuser), NodeId(2));
-  EXPECT_THAT(survey_.StatusAsJson(R"([{"node":3,"faulty":false}])"),
-              ::testing::HasSubstr(R"("faulty":true)"));
+  for (const std::string value : {"1", "[]", "{}", "\"yes\""}) {
+    EXPECT_THAT(survey_.StatusAsJson(R"([{"faulty":)" + value + "}]"),
+                ::testing::HasSubstr(R"("members":[]})"));
+  }
   for (const std::string malformed : {"{", "7", "[7]", R"([{"node":"x"}])"})
     EXPECT_TRUE(IsJson(survey_.StatusAsJson(malformed))) << malformed;
 }
